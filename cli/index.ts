@@ -23,7 +23,7 @@ export { findingsOfProbes, machineFindings, type DoctorFlags, type Finding, type
 export { Interrupted, interruptible } from "./interrupt.js";
 export { folded, labelled } from "./labelled.js";
 export { durationOption, firstHuntOption, largestSeed, numberOption } from "./options.js";
-export { performBatch, type SummaryAdditions } from "./perform-batch.js";
+export { performBatch } from "./perform-batch.js";
 export { announce, notesTo, performRun, runAndPrint } from "./perform-run.js";
 export { flagOf, joinRepeated, optionsFrom } from "./run-options.js";
 export type { CommandTerminal, Terminal } from "./terminal.js";

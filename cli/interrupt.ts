@@ -103,12 +103,22 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
   }
 }
 
+let hasResult = false;
+
+/**
+ * Call this when a command has its result, and only has to print it. A later signal is ignored, because its error would
+ * replace the exit code, and so hide a violation.
+ */
+export function keepResultFromSignals(): void {
+  hasResult = true;
+}
+
 /**
  * From now on, a signal outside of `interruptible` throws Interrupted, so that the process ends with a proper error.
  */
 export function endOnSignals(): void {
   const listener = (): void => {
-    if (underWay.size === 0) throw new Interrupted();
+    if (underWay.size === 0 && !hasResult) throw new Interrupted();
   };
   for (const name of signals) process.on(name, listener);
 }

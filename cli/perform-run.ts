@@ -36,7 +36,7 @@ import { fromHere, plural } from "../common/index.js";
 import { type HistoryEvent, type Operation, type ReadonlyList } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
-import { endedBySignals, handlePendingSignals, interruptible } from "./interrupt.js";
+import { endedBySignals, handlePendingSignals, interruptible, keepResultFromSignals } from "./interrupt.js";
 import { folded, labelled, wrappedFor, wrappingResults } from "./labelled.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
@@ -147,6 +147,7 @@ export async function runAndPrint(
 ): Promise<ExitCode> {
   const beganMs = performance.now();
   const result = await performRun(prepared, options.results, terminal);
+  keepResultFromSignals();
   const { verdict, directory } = result;
   if (options.explain === true) explain(result, terminal);
 

@@ -92,7 +92,7 @@ test("violations share a find if they have the same fingerprint and the same sys
     { title: "crash", runs: [1] },
     { title: "stale read", runs: [4] },
   ]);
-  expect(page).toContain(`run --plan ${folderOfDay(2)}/plan.json --allow-code`);
+  expect(page).toContain(`shrink ${folderOfDay(2)} --allow-code`);
   expect(page).not.toContain("<b>");
 });
 

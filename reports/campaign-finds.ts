@@ -33,6 +33,10 @@ export interface FindCard {
   readonly runs: readonly number[];
   /** Set if no run of the search has had the failure, but only a repeat of the run in `runs`. */
   readonly isOfRepeat?: boolean;
+  /** The operations and faults of a small case, with one line for each. */
+  readonly timeline?: readonly string[] | undefined;
+  /** Set for runs that are unknown for a reason in the system, and have no violation. */
+  readonly isSuspect?: true;
   /** The command that takes it further, or null if there is none. */
   readonly next: string | null;
 }
@@ -54,7 +58,13 @@ export function findsSection(
     return card(find, ofFind, runCount);
   });
   const more = finds.length > maxCards && markup`<p class="muted">${fullList} has the other finds.</p>`;
-  return section(plural(finds.length, "find"), [cards, more]);
+  return section(countCards(finds), [cards, more]);
+}
+
+/** Counts the finds and the suspects apart, as in "2 finds and 1 suspect". */
+export function countCards(cards: readonly FindCard[]): string {
+  const byNoun = groupBy(cards, ({ isSuspect }) => (isSuspect ? "suspect" : "find"));
+  return [...byNoun].map(([noun, { length }]) => plural(length, noun)).join(" and ");
 }
 
 function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number): Html {
@@ -70,6 +80,7 @@ function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number
     steps = [],
     experiments = [],
     doubts = [],
+    timeline = [],
   } = find;
   const link = find.link ?? runs.find((run) => run.link !== null)?.link ?? null;
   const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
@@ -84,20 +95,22 @@ function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number
     promise !== undefined && markup`<p>${promise}</p>`,
     items.length > 0 && markup`<ol>${items}</ol>`,
     [story, ...experiments].map((text) => markup`<p>${withCodeTags(text)}</p>`),
+    timeline.length > 0 && markup`<pre>${timeline.join("\n")}</pre>`,
     note !== undefined && markup`<p class="muted">${note}</p>`,
     explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
     markup`<p class="muted">${[`It showed ${where}.`, ...doubts].join(" ")}</p>`,
     markup`<div class="actions">${link !== null && markup`<a class="open" href="${link}">Open the report</a>`}${marks(runs)}</div>`,
     next !== null && markup`<p><strong>Next, run</strong> <code>${next}</code></p>`,
-    again !== undefined && markup`<p class="muted">To repeat it, run <code>${again}</code></p>`,
+    again !== undefined && again !== next && markup`<p class="muted">To repeat it, run <code>${again}</code></p>`,
   ]}</article>`;
 }
 
 /** The headings of the runs without a verdict, the most urgent first. `none` stands for a run that was not made. */
-const ownerHeadings: Readonly<Record<Owner | "none", string>> = {
+const ownerHeadings: Readonly<Record<Owner | "nobody" | "none", string>> = {
   system: "Look at the system: it may have a bug",
   setup: "Change the set-up: the client, the load, the faults or the options",
   machine: "Use a calmer machine: this one was too busy, or something disturbed the run",
+  nobody: "Interrupted",
   none: "Not made",
 };
 

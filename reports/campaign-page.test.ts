@@ -215,10 +215,10 @@ test("a page that is still live does not call its runs valid, and reloads itself
     runs,
     lines: [],
     selfTest: null,
-    live: true,
+    status: { backends: [], began: "", updated: "", underWay: { activity: "Making runs" } },
   });
 
-  expect(html).toMatch(/http-equiv="refresh"[^]*<h1>Under way<\/h1>/);
+  expect(html).toMatch(/<h1>Under way<\/h1>[^]*id="under-way"[^]*location\.reload/);
 });
 
 test("a mutant's score counts the runs that detected it, and the headline says that the system is not to blame", () => {

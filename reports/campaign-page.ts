@@ -1,8 +1,8 @@
 // The page of a campaign (many runs with one summary) or a hunt (a search through many short runs). It begins with a
 // card for each find, and with whatever else decides the result. Then come what the runs have reached, the grid of
 // workloads and faults, and the runs without a verdict. What they have not reached comes last, and is folded.
-// In the grid of a campaign, every run is a small coloured mark that links to its report. The page has no
-// script, and loads nothing. The page of a whole folder of results is made of the same parts.
+// In the grid of a campaign, every run is a small coloured mark that links to its report. The page
+// loads nothing. The page of a whole folder of results is made of the same parts.
 import type { Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { redactedValue } from "../history/index.js";
@@ -16,7 +16,9 @@ import {
   scrollableRegion,
   type Content,
   type Html,
+  type HtmlPage,
 } from "./html.js";
+import { statusPage, type PageStatus } from "./status-page.js";
 import { findsSection, undecidedSection, type FindCard } from "./campaign-finds.js";
 import { growthSection, pairsSection, type Growth, type PairCell } from "./campaign-reach.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
@@ -42,7 +44,7 @@ export interface CampaignPageRun {
    */
   readonly settings: string | null;
   /** Who must act, and what they can do. Only a run that has ended without a verdict has these. */
-  readonly owner?: Owner;
+  readonly owner?: Owner | "nobody";
   readonly advice?: string;
   /** The share of operations that were not answered, or null without operations. */
   readonly unknownShare: number | null;
@@ -96,6 +98,8 @@ export interface CampaignPage {
   /** The result in one sentence. */
   readonly headline: string;
   readonly finds: readonly FindCard[];
+  /** How many runs were made. Default: as many as are listed. */
+  readonly runCount?: number;
   /** What decides the result apart from the finds, and what to do next. */
   readonly reasons?: readonly LabelledLine[];
   /** Only for a hunt: how its counts have grown, sentences on whether more time would help, and its pairs. */
@@ -115,8 +119,7 @@ export interface CampaignPage {
   readonly gaps?: readonly LabelledLine[];
   /** The results of the self-test: runs in which Minos falsifies answers to show that the test can fail. */
   readonly selfTest: ScoreTable | null;
-  /** Whether the campaign may still be under way. If so, the page reloads itself. */
-  readonly live?: boolean;
+  readonly status?: PageStatus;
 }
 
 /** All states, the worst first. */
@@ -125,16 +128,14 @@ const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage"
 /** The page as HTML, with all secrets masked. */
 export function campaignPage(unmasked: CampaignPage): string {
   const page = redactedValue(unmasked);
-  const { name, valid, headline, finds, reach, runs, lines, selfTest, allRuns, combinations = [], live = false } = page;
-  const { reasons = [], gaps = [] } = page;
+  const { name, valid, headline, finds, reach, runs, lines, selfTest, allRuns, combinations = [] } = page;
+  const { reasons = [], gaps = [], status, runCount = allRuns ?? runs.length } = page;
+  const framed = (frame: HtmlPage): string => (status === undefined ? htmlPage(frame) : statusPage(frame, status));
   // Until the last run has ended, only a violation is certain.
-  const isOpen = live && valid !== false;
+  const isOpen = status?.underWay != null && valid !== false;
   const verdict = isOpen ? "Under way" : (page.heading ?? verdictTitles[`${valid}`]);
 
-  const top = [
-    findsSection(finds, runs, allRuns ?? runs.length),
-    reasons.length > 0 && section("", definitionList(reasons)),
-  ];
+  const top = [findsSection(finds, runs, runCount), reasons.length > 0 && section("", definitionList(reasons))];
   const undecided = undecidedSection(runs, allRuns ?? runs.length);
   const confidence = lines.length > 0 && section("Coverage and confidence", definitionList(lines));
   const foldedGaps =
@@ -145,7 +146,6 @@ export function campaignPage(unmasked: CampaignPage): string {
     title: `${verdict} · ${name}`,
     kind: isOpen ? "none" : stateStyles[verdictNames[`${valid}`]].kind,
     heading: verdict,
-    live,
     headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && noteOnVariants(runs)}`,
   };
 
@@ -154,10 +154,10 @@ export function campaignPage(unmasked: CampaignPage): string {
     const growth = reach !== undefined && growthSection(reach.growths, reach.notes);
     const grids = [reach !== undefined && pairsSection(reach.pairs), countsSection(combinations)];
     const main = [top, growth, confidence, grids, undecided, scoresSection([], selfTest), foldedGaps];
-    return htmlPage({ ...header, main });
+    return framed({ ...header, main });
   }
 
-  return htmlPage({
+  return framed({
     ...header,
     main: [
       top,

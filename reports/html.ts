@@ -80,24 +80,31 @@ export interface HtmlPage {
   /** The sentence below the heading. */
   readonly headline: Content;
   readonly main: Content;
-  /** Whether the page reloads itself every five seconds. */
-  readonly live?: boolean;
+  /** What follows the headline, such as the date. */
+  readonly byline?: Content;
+  /** The only script that the page may run, with its hash for the Content Security Policy. */
+  readonly script?: { readonly text: string; readonly sha256: string };
 }
 
-/** A complete page that has no script and loads nothing. */
-export function htmlPage({ title, kind, heading, headline, main, live = false }: HtmlPage): string {
+/** A complete page that loads nothing. */
+export function htmlPage({ title, kind, heading, headline, main, byline = null, script }: HtmlPage): string {
+  const scriptSource = script !== undefined && markup`; script-src 'sha256-${script.sha256}'`;
   return markup`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-${live && markup`<meta http-equiv="refresh" content="5">`}<title>${title} · Minos</title>
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'${scriptSource}">
+<title>${title} · Minos</title>
 <style>${new Html(style)}</style>
 </head>
 <body>
-<header class="${kind}"><h1>${heading}</h1><p>${headline}</p></header>
-<main>${main}</main>
+<header class="${kind}"><h1>${heading}</h1><p>${headline}</p>${byline}</header>
+<main>${main}</main>${
+    script !== undefined &&
+    markup`
+<script>${new Html(script.text)}</script>`
+  }
 </body>
 </html>
 `.text;

@@ -43,3 +43,4 @@ export { describeMachine } from "./story/cluster.js";
 export { describeFaults, phraseOf } from "./story/fault-phrases.js";
 export { listed, shortened } from "./story/phrases.js";
 export { sceneOf, type Scene } from "./story/scene.js";
+export { countCards } from "./campaign-finds.js";

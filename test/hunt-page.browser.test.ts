@@ -4,6 +4,8 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
+import { LivePage, pageFileIn } from "../campaign/course/summary-files.js";
+import { huntWork, newRecord, newResultsFolder, resultOf } from "../campaign/testing/records.js";
 import { folderWith } from "../cli/testing/perform.js";
 import { describeInBrowser } from "../reports/testing/browser-suite.js";
 
@@ -51,7 +53,50 @@ describeInBrowser("the page of a hunt in a browser", ({ openAddress }) => {
     endRun(2);
     const { err } = await hunt;
     await page.getByText("2 runs: 1 valid, 1 violation").waitFor();
-    await page.locator("meta[http-equiv=refresh]").waitFor({ state: "detached" });
+    await page.locator("#under-way").waitFor({ state: "detached" });
     expect(err).toMatch(/VIOLATION.*lost write[^]*report\.html[^]*run 2\/2 +valid/);
+  });
+
+  /** Opens the page of a hunt that is under way. The test controls the browser's clock. */
+  async function openLivePage() {
+    const record = newRecord(newResultsFolder(), huntWork(null));
+    record.entered({ phase: "searching", stopped: null });
+    record.ended(0, resultOf(0, { not_tested: [{ id: "clocks", advice: "move the clocks" }] }), true);
+    const live = new LivePage(record);
+    live.update();
+
+    const page = await openAddress("about:blank");
+    await page.setViewportSize({ width: 800, height: 200 });
+    await page.clock.install();
+    await page.goto(pathToFileURL(pageFileIn(record.folder.directory)).href);
+    return { record, live, page };
+  }
+
+  test("a reload keeps what the reader has opened in its place, also below a new find and on the last page", async () => {
+    const { record, live, page } = await openLivePage();
+    const gaps = page.getByText("What was not reached");
+    await gaps.click();
+    const before = await gaps.boundingBox();
+
+    record.ended(1, resultOf(1), true);
+    record.entered({ phase: "ended", stopped: null });
+    live.update();
+    await page.clock.fastForward(5_000);
+    await page.locator(".card").waitFor();
+
+    expect(await page.getByText("move the clocks").isVisible()).toBe(true);
+    expect((await gaps.boundingBox())?.y).toBeCloseTo(before?.y ?? NaN, -0.5);
+    expect(await page.locator(":focus").innerText()).toBe("What was not reached");
+  });
+
+  test("the page of a killed hunt shows its age, and how to go on", async () => {
+    const { page } = await openLivePage();
+    expect(await page.locator("header").innerText()).toMatch(/^Under way[^]*Last update: .*, \d+ seconds? ago$/);
+
+    await page.clock.fastForward("02:00:30");
+
+    await expect
+      .poll(() => page.locator("header").innerText())
+      .toMatch(/^Stopped[^]*2 hours ago[^]*probably killed.* hunt --resume /);
   });
 });

@@ -7,7 +7,7 @@ import { documentOf, minos, startMinos, temporaryFolder, type Ended } from "./te
 /** A document without its times and paths. */
 const timeless = (ended: Ended): unknown =>
   JSON.parse(ended.out, (name, value: unknown) =>
-    ["elapsed_ms", "processor_ms", "duration_ms", "states_over_time", "directory", "replay"].includes(name)
+    /^(?:\w+_ms|began|updated|states_over_time|directory|report|replay|kept)$/.test(name) && name !== "simulated_ms"
       ? undefined
       : value,
   );

@@ -49,6 +49,8 @@ export interface RunSummary {
    * system, and says nothing. What has held a `stuck` one may be a bug.
    */
   readonly cut_off?: "late" | "stuck";
+  /** Set if a signal to its campaign or hunt, such as Ctrl-C, has kept the run from a verdict. */
+  readonly interrupted?: true;
   readonly seed?: number;
   /** How many operations had each outcome. */
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
@@ -129,7 +131,9 @@ export function suspicionOf({ valid, unknown: [reason] = [] }: Pick<RunSummary, 
 }
 
 /** What `labelOf` reads. The exit code is null for a run that was not made. */
-export type Labelled = Pick<RunSummary, "valid" | "violations" | "unknown"> & { readonly exit_code: ExitCode | null };
+export type Labelled = Pick<RunSummary, "valid" | "violations" | "unknown" | "interrupted"> & {
+  readonly exit_code: ExitCode | null;
+};
 
 /**
  * The word for a run's result. It is `known bug` if each violation, or the suspicion, is a known bug that the user has
@@ -138,6 +142,7 @@ export type Labelled = Pick<RunSummary, "valid" | "violations" | "unknown"> & { 
 export function labelOf(run: Labelled) {
   const { exit_code: code, violations = [] } = run;
   if (code === null) return "not run";
+  if (run.interrupted === true) return "interrupted";
 
   const suspicion = code === exitCodes.unknown ? suspicionOf(run) : null;
   if (suspicion !== null) return suspicion.known?.isAccepted === true ? "known bug" : "suspect";

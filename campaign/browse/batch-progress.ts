@@ -24,13 +24,13 @@ export interface BatchProgress {
 export function progressOf(directory: string): BatchProgress {
   try {
     const folder = BatchFolder.at(directory);
-    const summary = summarise(tallyOf(folder.header, [folder], folder.header.shard), null);
-    const hasEnded = isStored(summary, folder);
+    const summary = summarise(tallyOf(folder.header, [folder], folder.header.shard));
+    const hasEnded = summary.phase === "ended" && isStored(summary, folder);
 
-    // A campaign, or a hunt that is divided into shards, is unknown until all its runs are done. Any other hunt would
-    // be valid after its first run, so it is kept unknown here until it has written its summary.
+    // A stored hunt whose records have no state would be valid after its first run, so only its summary shows that it has ended.
     const isEarly = !hasEnded && summary.valid === true && summary.hunt !== null && folder.header.shards === null;
-    const sentence = [describeSummary(summary), ...summary.damaged].join("; ");
+    const lastUpdate = summary.phase === "ended" ? [] : [`last update at ${summary.updated}`];
+    const sentence = [describeSummary(summary), ...lastUpdate, ...summary.damaged].join("; ");
     return { directory, valid: isEarly ? "unknown" : summary.valid, summary: sentence, has_ended: hasEnded };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

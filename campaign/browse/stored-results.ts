@@ -5,11 +5,12 @@ import { join, relative, resolve } from "node:path";
 import { groupBy, type Verdict } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { rerunOfStored, subjectOf } from "../../plan/index.js";
-import { resultsPage, type FindCard } from "../../reports/index.js";
+import { countCards, resultsPage, type FindCard } from "../../reports/index.js";
 import { exitCodeOf, exitCodes, readRunFiles, runDirectoryAt, type Plan, type RunFiles } from "../../run/index.js";
 import { labelOf, withoutProof } from "../batch/run-summary.js";
 import { findCardsOf } from "../views/find-cards.js";
 import { suspectGroupsOf } from "../summary/finds.js";
+import { findsOfRuns } from "../summary/run-finds.js";
 import { cellTitle } from "../record/header.js";
 import { linkTo, pageRun } from "../views/summary-page.js";
 import type { SummaryRow } from "../summary/summary.js";
@@ -42,7 +43,7 @@ export function readResults(folder: string): StoredResults {
 
   // Two systems may have the same symptom, but not for the same reason.
   const finds = [...groupBy(runs, ({ subject }) => subject).values()].flatMap((results) =>
-    findCardsOf({ finds: null, suspects: { groups: suspectGroupsOf(results) }, results }),
+    findCardsOf({ finds: findsOfRuns(results), suspects: { groups: suspectGroupsOf(results) }, results }),
   );
   return { folder, runs, finds, batches: found.batches.map(progressOf) };
 }
@@ -91,7 +92,7 @@ function resultOf(directory: string, verdict: Verdict) {
 export function describeResults({ runs, finds, batches }: StoredResults): string {
   const counts = [...groupBy(runs, labelOf)].map(([label, alike]) => `${alike.length} ${label}`);
   const parts = [`${plural(runs.length, "stored run")}${runs.length === 0 ? "" : ":"} ${counts.join(", ")}`.trim()];
-  if (finds.length > 0) parts.push(plural(finds.length, "find"));
+  if (finds.length > 0) parts.push(countCards(finds));
 
   const notValid = batches.filter(({ valid }) => valid !== true).length;
   if (notValid > 0) parts.push(`${plural(notValid, "campaign or hunt is", "campaigns or hunts are")} not valid`);

@@ -5,27 +5,20 @@
 // A session stops early when the time is up, when a hunt has its first bug and should not go on, or when runs keep failing without
 // a verdict, which would waste the rest of the time.
 import { join } from "node:path";
-import { confirmedAmong } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { batch, type BatchOptions, type RunRequest } from "../batch/batch.js";
 import { isStarved, type Parallel } from "../batch/parallel.js";
-import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
+import { hasFailedChecker } from "../batch/account.js";
+import { summaryOfError, suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "../record/folder.js";
-import {
-  cellOf,
-  endsAtFirstBug,
-  isCanaryRun,
-  isRealHunt,
-  isSimulatedHunt,
-  runsOf,
-  type Header,
-} from "../record/header.js";
+import { cellOf, isCanaryRun, isSimulatedHunt, runsOf, type Header } from "../record/header.js";
 import { describeChangedImage } from "../record/images.js";
 import type { BatchRecord } from "../record/record.js";
-import { hasConfirmedFailure } from "../record/repeats.js";
-import { timeIsUp } from "../record/state.js";
+import { hasFound, openRuns } from "../summary/resume.js";
+import type { Summary } from "../summary/summary.js";
+import { interrupted, timeIsUp } from "../record/state.js";
 import type { CodeUnderTest } from "../repro/code-under-test.js";
 
 /** How a campaign or a hunt makes its runs. */
@@ -55,6 +48,8 @@ export interface Session extends Pick<BatchOptions<unknown>, "workers" | "execut
   readonly record: BatchRecord;
   readonly runner: Runner;
   readonly beside?: WorkBesideRuns;
+  /** Work on the finds after the search, which adds to the record. After `signal`, it must keep them without delay. */
+  readonly finish?: (summary: Summary, signal: AbortSignal) => Promise<void>;
   /** The code that each run loads anew. The session stops if the user changes it. */
   readonly code?: CodeUnderTest;
   /**
@@ -66,6 +61,10 @@ export interface Session extends Pick<BatchOptions<unknown>, "workers" | "execut
 
 export interface SessionObserver {
   readonly signal: AbortSignal;
+  /** Called when the session has taken the folder over, before its first run. */
+  onBegin?(): void;
+  /** Called when the last run of the search has ended, with the reason if that was early. */
+  onLastRun?(stopped: string | null): void;
   onStart?(run: number): void;
   onEnd?(run: number, result: RunSummary): void;
   /** Receives each line that a run on real nodes prints while it is under way. */
@@ -85,6 +84,15 @@ const maxFailuresInARow = 3;
 const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
   ["usage", "module", "system", "machine"].includes(error?.code ?? "") ||
   (valid === "unknown" && unknown[0]?.cause === "client-broke-contract");
+
+/** Marks a run that lacks a verdict only because its session was interrupted. Neither the system nor the machine is to blame. */
+function afterInterruption(result: RunSummary): RunSummary {
+  const { exit_code: code, error, unknown = [] } = result;
+  const isCutShort = [error, ...unknown].some((reason) => reason?.code === "interrupted");
+  const hasFinding = code !== exitCodes.unknown || suspicionOf(result) !== null || hasFailedChecker(result);
+  if (hasFinding || !isCutShort) return result;
+  return { ...result, interrupted: true, summary: "It was interrupted before it had a verdict." };
+}
 
 /** Opens a folder, or `latest`, for another session. Throws UsageError. */
 export function folderToResume<Kind extends Header["work"]["kind"]>(resultsFolder: string, path: string, kind: Kind) {
@@ -114,42 +122,19 @@ async function assertSameImages({ record, code }: Session): Promise<void> {
   }
 }
 
-/**
- * Whether a hunt should stop, because it has its first bug. In simulation, that is any violation but an accepted known bug. On real
- * nodes, it is a confirmed find.
- */
-export function hasFound({ header, tally }: BatchRecord): boolean {
-  if (!endsAtFirstBug(header)) return false;
-
-  if (!isRealHunt(header)) return tally.counts[exitCodes.violation] > tally.accepted;
-
-  const ofExperiments = tally.endedRuns.flatMap(({ result }) => confirmedAmong(result.violations));
-  return (
-    ofExperiments.some(({ known }) => known?.isAccepted !== true) ||
-    [...tally.repeats.values()].some(hasConfirmedFailure)
-  );
-}
-
-/**
- * The runs that a session has to make: those without a final result. A worker of a job skips its starved runs, whose
- * machine was too busy for a verdict, because the merge at the end of the job repeats them.
- */
-export function* openRuns(record: BatchRecord): Generator<number> {
-  if (hasFound(record)) return;
-  for (const run of runsOf(record.header, record.shard)) {
-    const { final, last } = record.tally.state(run);
-    if (!final && !(record.isWorker && isStarved(last))) yield run;
-  }
-}
-
 /** Makes and records the open runs. Returns why it stopped early, or null. */
 export async function performSession(session: Session, observer: SessionObserver): Promise<string | null> {
   const { record, runner, beside } = session;
   await assertSameImages(session);
   await runner.cleanUp?.();
   record.begin();
+  observer.onBegin?.();
 
-  const runs = performRuns({ ...session, workers: beside?.roomOfRuns ?? session.workers }, openRuns(record), observer);
+  const workers = beside?.roomOfRuns ?? session.workers;
+  const runs = performRuns({ ...session, workers }, openRuns(record), observer).then((stopped) => {
+    observer.onLastRun?.(stopped);
+    return stopped;
+  });
   await beside?.performBeside(runs, observer);
   return runs;
 }
@@ -256,13 +241,14 @@ export async function performRuns(
     const isMixed = hasOtherCode || changedImage !== undefined;
     if (isMixed && summary.exit_code === exitCodes.valid) continue;
 
-    const result = (await runner.rescue?.(run, summary)) ?? summary;
+    const rescued = (await runner.rescue?.(run, summary)) ?? summary;
+    const result = signal.aborted ? afterInterruption(rescued) : rescued;
     recordResult(run, runner.collect?.(run, result) ?? result);
     // The real runs that are still under way may have met another bug, so they go on to their verdicts.
     if ((isSimulated && hasFound(record)) || (isHunt && isGivenUp(run))) break;
   }
 
-  if (signal.aborted) return "interrupted";
+  if (signal.aborted) return interrupted;
   const hasGivenUp = [...kindGivesVerdicts.values()].includes(false);
   return (
     stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds would probably fail for the same reason" : null)

@@ -12,7 +12,7 @@ import { shortSummary, type SummaryContext } from "../views/short-summary.js";
 import { plainLine } from "../views/summary-line.js";
 import type { BatchRecord } from "../record/record.js";
 import type { OtherFailure, Repeats } from "../record/repeats.js";
-import { openRuns } from "../course/session.js";
+import { openRuns } from "../summary/resume.js";
 import { timeIsUp } from "../record/state.js";
 import { summarise } from "../summary/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";

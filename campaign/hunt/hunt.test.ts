@@ -598,7 +598,9 @@ describe("the end of a summary", () => {
     make(validAfter(1));
 
     expect(summary().exit_code).toBe(0);
-    expect(terminalLinesOf(summary(), { page: "/hunt/summary.html", resume: "minos hunt --resume latest" })).toEqual([
+    expect(
+      terminalLinesOf({ ...summary(), resume: "minos hunt --resume latest" }, { page: "/hunt/summary.html" }),
+    ).toEqual([
       "result   no violation in 1 run: 1 valid",
       "system   the included store",
       "tried    1 run, 1 trial in 0 ms; 2 of 3 fault families untried",
@@ -676,7 +678,8 @@ describe("the words about leaders and replicas", () => {
 
     const summary = summaryOfFolders([record.folder]);
     const progress = summary.reached === null ? "" : reachSoFar(summary.reached);
-    return [summaryPage(summary, "."), confidenceLines(summary).join(), JSON.stringify(summary.not_tested), progress];
+    const [pageWithoutScript = ""] = summaryPage(summary, ".").split("<script>");
+    return [pageWithoutScript, confidenceLines(summary).join(), JSON.stringify(summary.not_tested), progress];
   }
 
   test("are there for a replicated store", () => {

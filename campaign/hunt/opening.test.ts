@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
-import { hasFound } from "../course/session.js";
+import { hasFound } from "../summary/resume.js";
 import type { HuntWork } from "../record/header.js";
 import { summarise } from "../summary/summary.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";

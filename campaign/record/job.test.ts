@@ -8,7 +8,8 @@ import { readResults } from "../browse/stored-results.js";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
-import { openRuns, starvedRuns } from "../course/session.js";
+import { starvedRuns } from "../course/session.js";
+import { openRuns } from "../summary/resume.js";
 import { summaryPage } from "../views/summary-page.js";
 import { summaryOfFolders } from "../summary/summary.js";
 

@@ -18,7 +18,7 @@ export const isLarge = ({ work }: Header): boolean => work.kind === "campaign" &
 
 /** The fields of a result that a large campaign keeps as they are. */
 const briefFields: ReadonlySet<string> = new Set(
-  "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine setup_warnings".split(
+  "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine setup_warnings interrupted".split(
     " ",
   ),
 );

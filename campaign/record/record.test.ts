@@ -13,7 +13,8 @@ import {
   unknownFor,
 } from "../testing/records.js";
 import { hashOf, runsOf } from "./header.js";
-import { folderToResume, openRuns } from "../course/session.js";
+import { folderToResume } from "../course/session.js";
+import { openRuns } from "../summary/resume.js";
 
 const work = campaignWork(5);
 const sizes = { operations: 500, completed: 480, faults: 9, skipped_faults: 0, simulated_ms: 12_345.5 };

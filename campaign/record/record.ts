@@ -5,10 +5,11 @@
 // A simulated hunt ends many runs in a second. So its valid runs are stored in a short form, and are collected for up to
 // a second before their line is written.
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { unknownCodes } from "../../checker/index.js";
+import { orElse } from "../../common/index.js";
 import { maskedValue, maxBytesOf, transitionKinds, withCurrentCauses } from "../../history/index.js";
 import {
   installedSelfTest,
@@ -34,6 +35,8 @@ import {
   keyOfPair,
   type Pair,
 } from "./header.js";
+import { keptRunSchema, withPaths, type KeptRun } from "./kept-run.js";
+import { setupSchema, stateSchema, type BatchState, type Setup } from "./state.js";
 import { retainedResult } from "./large-campaign.js";
 import { repeatsSchema, type Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
@@ -94,6 +97,13 @@ const exitCodeSchema = v.picklist(Object.values(exitCodes));
 const resultSchema = runSchema({ exit_code: exitCodeSchema, duration_ms: number, summary: text });
 
 const lineSchema = v.object({
+  /** When the line was written, as an ISO time. */
+  at: v.optional(text),
+  /** The state that the session has entered. */
+  state: v.optional(stateSchema),
+  setup: v.optional(setupSchema),
+  /** What a simulated hunt has kept of these runs. A later entry for a run replaces an earlier one. */
+  kept: v.optional(v.array(v.object({ run: runNumber, kept: keptRunSchema }))),
   /** The wall time and the processor time since the previous line. */
   elapsed_ms: number,
   processor_ms: number,
@@ -158,7 +168,7 @@ function* linesOf(path: string, damaged: string[]): Generator<Line> {
  * Throws DamagedFile for a record that was written for other runs, other options or another build.
  */
 export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: Shard | null): Tally {
-  const tally = new Tally(header, shard);
+  const tally = new Tally(header, shard, folders.length === 1 ? folders[0]?.directory : null);
   for (const folder of folders) {
     for (const path of folder.records(shard)) {
       for (const line of linesOf(path, tally.damaged)) addLine(tally, line, folder);
@@ -168,6 +178,10 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 }
 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
+  // The records of a job's workers overlap in time.
+  if (line.at !== undefined && line.at > (tally.updated ?? "")) tally.updated = line.at;
+  tally.batchState = line.state ?? tally.batchState;
+  tally.setup = line.setup ?? tally.setup;
   tally.traits = line.traits ?? tally.traits;
   tally.images.add(line.images);
   for (const pair of line.possible_pairs ?? []) tally.possiblePairs.set(keyOfPair(pair), pair);
@@ -175,6 +189,8 @@ function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
   for (const { run, final, result } of line.ended) tally.ended(run, withPathsIn(folder.directory, result), final);
   for (const { run, repeats } of line.repeated ?? []) tally.repeats.set(run, repeats);
+  const inFolder = (path: string): string => resolve(folder.directory, path);
+  for (const { run, kept } of line.kept ?? []) tally.kept.set(run, withPaths(kept, inFolder));
   if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
 
   for (const [run, figures, states] of line.valid) {
@@ -214,8 +230,13 @@ export class BatchRecord {
   /** All results so far: those of earlier sessions, and those that this one adds. */
   readonly tally: Tally;
   readonly header: Header;
+  /** Whether this session has begun to make runs. */
+  hasBegun = false;
+  /** How many lines this session has written. */
+  changes = 0;
   /** The open file of the record, or null if the next write has to create one. */
   #descriptor: number | null = null;
+  #hasSearched = false;
   /** The events that are not written yet. */
   #line = emptyLine();
   /** The wall time and the processor time at the previous write. Each line stores the time that has passed since. */
@@ -240,8 +261,25 @@ export class BatchRecord {
 
   /** Starts to measure the time that this session spends on runs, and creates its record. */
   begin(): void {
+    this.hasBegun = true;
     this.#lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.#write();
+  }
+
+  /** Records the state of the session. That of one session says nothing about a job, so it is not written there. */
+  entered(state: BatchState): void {
+    this.tally.batchState = state;
+    if (!isJob(this.header)) this.#line.state = state;
+
+    // A full disk must not keep the session from printing its finds. Writing the summary then reports the error.
+    orElse(null, () => this.#write());
+    this.#hasSearched ||= state.phase === "shrinking";
+  }
+
+  /** Adds to what is known of the set-up. It reaches the disk when the session begins. */
+  isSetUp(setup: Partial<Setup>): void {
+    this.#line.setup = { backends: [], ...this.#line.setup, ...setup };
+    this.tally.setup = this.#line.setup;
   }
 
   /** Notes what a hunt on real nodes has drawn for a run. This reaches the disk when the run starts. */
@@ -311,6 +349,13 @@ export class BatchRecord {
     this.#write();
   }
 
+  /** Records which files a simulated hunt has kept of a run. */
+  kept(run: number, kept: KeptRun): void {
+    this.tally.kept.set(run, kept);
+    this.#line.kept = [{ run, kept: withPaths(kept, (path) => relative(this.folder.directory, path)) }];
+    this.#write();
+  }
+
   /** Writes what is left. Later results go to a new record. */
   close(): void {
     if (this.#descriptor === null && this.#line.valid.length === 0) return;
@@ -321,14 +366,18 @@ export class BatchRecord {
   /** Appends the pending line and syncs it. Returns the descriptor of the record, which stays open. */
   #write(): number {
     const { user, system } = process.cpuUsage(this.#lastWrite.cpu);
+    // A simulated hunt shrinks after its search. That time counts neither against its budget nor for its speed.
+    const isAfterSearch = isSimulatedHunt(this.header) && this.#hasSearched;
     const times = {
-      elapsed_ms: Math.round(performance.now() - this.#lastWrite.atMs),
-      processor_ms: Math.round((user + system) / 1000),
+      elapsed_ms: isAfterSearch ? 0 : Math.round(performance.now() - this.#lastWrite.atMs),
+      processor_ms: isAfterSearch ? 0 : Math.round((user + system) / 1000),
     };
     this.#lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.tally.spend(times.elapsed_ms, times.processor_ms);
+    this.tally.updated = new Date().toISOString();
+    this.changes += 1;
 
-    const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
+    const line = `${JSON.stringify(maskedValue({ at: this.tally.updated, ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
     // A full disk can tear the line, and a line appended after a torn one would be unreadable too. So the descriptor is

@@ -19,6 +19,8 @@ import { labelOf, type RunSummary, type Untested, findAtSpeedOf } from "../batch
 import { SetupWarnings } from "../batch/setup-warnings.js";
 import { cellOf, isRealHunt, shardsOf, type Cell, type Header, type Pair } from "./header.js";
 import { SeenImages } from "./images.js";
+import type { KeptRun } from "./kept-run.js";
+import type { BatchState, Setup } from "./state.js";
 import { maxListed } from "./large-campaign.js";
 import type { Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
@@ -129,6 +131,13 @@ export class Tally {
   traits = allTraits;
   /** What the repeats of such a hunt's failed runs have shown, by the numbers of those runs. */
   readonly repeats = new Map<number, Repeats>();
+  /** What a simulated hunt has kept of its failed runs, by their numbers. */
+  readonly kept = new Map<number, KeptRun>();
+  /** The state of the latest session. Null if it has recorded none, as the workers of a job do not. */
+  batchState: BatchState | null = null;
+  /** When a session was last known to be at work, as an ISO time. Null if the records do not say. */
+  updated: string | null = null;
+  setup: Setup | null = null;
   readonly #runStates = new Map<number, RunState>();
   /** The runs of a hunt that are not valid and keep their details, by their label, such as "violation". */
   readonly #listedByLabel = new Map<string, number[]>();
@@ -143,10 +152,11 @@ export class Tally {
   readonly #warnings = new Map<string, number>();
   readonly #shardOf: (run: number) => number;
 
-  /** `shard` is the part whose runs count, or null for all runs. */
+  /** `shard` is the part whose runs count, or null for all runs. `directory` is null unless one folder has all records. */
   constructor(
     readonly header: Header,
     readonly shard: Shard | null,
+    readonly directory: string | null = null,
   ) {
     this.#shardOf = shardsOf(header);
   }

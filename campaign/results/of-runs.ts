@@ -21,13 +21,17 @@ type EndedRun = Pick<
   | "again"
   | "error"
   | "not_tested"
+  | "interrupted"
+  | "kept"
   | "valid"
   | "unknown"
 >;
 
 /** The test case for one run. `file` is where GitHub shows its annotation. A known bug counts as skipped. */
 function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = false): Case {
-  const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
+  const { exit_code: code, violations: [violation] = [], report, again } = run;
+  // The report of a simulated hunt's find is that of its shrunk run.
+  const summary = run.kept?.replay?.summary ?? run.summary ?? "";
   const notTested = code === exitCodes.valid ? adviceLines(run.not_tested ?? []).join("; ") : "";
   const more = Object.entries({ "not tested": notTested, report, again })
     .filter(([, text]) => text)
@@ -35,6 +39,7 @@ function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = f
 
   const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
+  if (run.interrupted === true) return { ...common, state: "skipped", label: "interrupted", why: summary };
   if (isKnownBug) return { ...common, state: "skipped", label: "known bug", why: summary };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
   const suspicion = suspicionOf(run);

@@ -12,11 +12,11 @@ test("a campaign counts each pair once and names those never seen", () => {
     { seen: ["a"], possible: ["a", "c"] },
   ]);
   expect(sum).toEqual({ seen: 1, possible: 3, never_seen: ["b", "c"] });
-  expect(coverageLines(sum, 59, 0).map(plainLine)).toEqual([
+  expect(coverageLines(sum, 59, violationBound(59)).map(plainLine)).toEqual([
     "covered  1 of 3 combinations of a fault, the role of its target and an open operation; never: b; c",
     "bound    59 valid runs and no violation: at 95 % confidence, fewer than 4.95 % of such runs show one",
   ]);
-  expect(coverageLines(sum, 58, 1)).toHaveLength(1);
+  expect(coverageLines(sum, 58, null)).toHaveLength(1);
 });
 
 test("at the bound's rate, n runs are all clean with a probability of 5 %", () => {

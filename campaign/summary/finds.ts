@@ -76,6 +76,14 @@ export interface Find extends RunGroup {
   readonly other_failures: readonly { readonly summary: string; readonly report: string | undefined }[];
   /** The command that makes a regression of a confirmed find. */
   readonly keep: string | undefined;
+  /** The options that set its first run apart, as in `seed 3`. A hunt on real nodes draws too many to name them. */
+  readonly run_title?: string;
+  /** The command that shows the trace of a campaign's simulated run. */
+  readonly inspect?: string;
+  /** The path of the replay file of a simulated hunt's find. */
+  readonly replay?: string;
+  /** The operations and faults of a Maelstrom program's small case, with one line for each. */
+  readonly timeline?: readonly string[];
 }
 
 const whyNoRegression = "They do not always fail, so a regression could pass in spite of the bug.";
@@ -214,7 +222,7 @@ export interface SuspectGroup extends RunGroup {
   /** What is overdue, such as "overdue effect". Only such a suspect has a story, and can be shrunk. */
   readonly class: string | undefined;
   readonly advice: string;
-  /** The command that shows the errors in the logs of the nodes. A simulated run has none. */
+  /** The command that shows the errors in the logs of the nodes, or the trace of a simulated run. */
   readonly logs: string | undefined;
 }
 
@@ -229,7 +237,8 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
     const name = suspicion.suspected?.class;
     const { summary = "", story = [], report, again } = row;
     const directory = directoryOf(row);
-    const logs = directory === undefined ? undefined : `minos logs ${quoted(fromHere(directory))} --errors`;
+    const trace = row.kept?.directory && `minos trace ${quoted(fromHere(row.kept.directory))}`;
+    const logs = directory === undefined ? trace : `minos logs ${quoted(fromHere(directory))} --errors`;
     const advice = adviceOf(suspicion);
     const group = getOrCreate(groups, name ?? cause, () => ({
       cause,
@@ -252,8 +261,8 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
 }
 
 /** The finds that the user has not accepted, with the confirmed ones first. */
-export const newFindsAmong = (finds: readonly Find[] | null): readonly Find[] =>
-  confirmedFirst(finds ?? []).filter(({ accepted }) => accepted !== true);
+export const newFindsAmong = (finds: readonly Find[]): readonly Find[] =>
+  confirmedFirst(finds).filter(({ accepted }) => accepted !== true);
 
 /** The finds that `minos ci add` takes without an argument: the only one, or else the confirmed ones if they are all of one run. */
 export function defaultFindsAmong<Candidate extends Pick<Find, "confirmed" | "directory">>(

@@ -5,7 +5,7 @@ import { resultsOfSummary } from "../results/of-runs.js";
 import { campaignWork, huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import type { Header } from "../record/header.js";
 import { maxListed } from "../record/large-campaign.js";
-import { openRuns } from "../course/session.js";
+import { openRuns } from "./resume.js";
 import { summaryPage } from "../views/summary-page.js";
 import { confidenceLines, describeSummary } from "../views/summary-text.js";
 import { summarise, summaryOfFolders } from "./summary.js";

@@ -5,6 +5,7 @@ import { UsageError } from "../../common/index.js";
 import { quoted } from "../../run/index.js";
 import { defaultFindsAmong, newFindsAmong } from "./finds.js";
 import { BatchFolder } from "../record/folder.js";
+import { isSimulatedHunt } from "../record/header.js";
 import { summaryOfFolders } from "./summary.js";
 
 export interface FindsToKeep {
@@ -25,9 +26,11 @@ export function findOfLatestHunt(resultsFolder: string): FindsToKeep {
   const advice = "name the failed run, as in: minos ci add results/latest";
   if (!existsSync(hunt)) throw new UsageError(`${resultsFolder} holds no hunt`, advice);
 
-  const { finds } = summaryOfFolders([BatchFolder.at(hunt)]);
-  if (finds === null) throw new UsageError("the latest hunt was simulated", "name the replay file that it has written");
+  const folder = BatchFolder.at(hunt);
+  if (isSimulatedHunt(folder.header))
+    throw new UsageError("the latest hunt was simulated", "name the replay file that it has written");
 
+  const { finds } = summaryOfFolders([folder]);
   const open = newFindsAmong(finds).flatMap((find) =>
     find.directory === undefined ? [] : [{ ...find, run: relative("", find.directory) }],
   );

@@ -1,10 +1,18 @@
 // Turns the results of a campaign or a hunt (its `Tally`) into its summary, which is stored as `summary.json` and
 // decides the exit code. The results may be those of all runs, or of one shard: the part that one machine makes.
 import { UsageError } from "../../common/index.js";
-import { combineExitCodes, exitCodeOf, exitCodes, quoted, violationBound, type ExitCode } from "../../run/index.js";
+import {
+  combineExitCodes,
+  exitCodeOf,
+  exitCodes,
+  quoted,
+  runDirectoryAt,
+  violationBound,
+  type ExitCode,
+} from "../../run/index.js";
 import { addUp } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
-import type { Validity } from "../../checker/index.js";
+import { confirmedAmong, type Validity } from "../../checker/index.js";
 import { exitLabels, labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
 import { campaignSelfTest, conclusionOfSelfTest } from "../self-test.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
@@ -28,7 +36,10 @@ import { combinationsOf, isLarge, rowsToList, type Combination } from "../record
 import { reachOf, whyReachIsTooSmall, type HuntReach } from "./reach.js";
 import { tallyOf } from "../record/record.js";
 import type { Repeats } from "../record/repeats.js";
-import { timeIsUp } from "../record/state.js";
+import { timeIsUp, type BatchState, type Setup } from "../record/state.js";
+import type { KeptRun } from "../record/kept-run.js";
+import { hasFound, resumeCommandOf } from "./resume.js";
+import { findsOfRuns } from "./run-finds.js";
 import { allShards, shardSize, type Shard } from "../record/shards.js";
 import { canBeTested } from "../record/system-traits.js";
 import { systemsOf } from "./tested-systems.js";
@@ -54,6 +65,8 @@ export interface SummaryRow
   readonly starved_before?: RunSummary;
   /** What a hunt on real nodes has learned by repeating the run's failure. */
   readonly repeats?: Repeats | undefined;
+  /** What a simulated hunt has kept of the run. */
+  readonly kept?: KeptRun | undefined;
   /** The command that makes a run of a hunt again. In simulation, it also shrinks the violation. */
   readonly again?: string;
   readonly [more: string]: unknown;
@@ -70,19 +83,30 @@ interface HuntSummary extends HuntFigures {
   readonly warnings: readonly string[];
 }
 
-/** The content of `summary.json`. */
+/** The one value that the terminal, the page, JUnit and `summary.json` show. */
 export interface Summary {
   readonly version: number;
   readonly kind: "campaign" | "hunt";
   readonly name: string;
   /** What was tested. A campaign may have several systems. */
   readonly systems: readonly string[];
+  /** Where the nodes ran, such as `local`. Empty if the records do not say. */
+  readonly backends: readonly string[];
+  /** When the first session began, and when a session was last known to be at work, as ISO times. */
+  readonly began: string;
+  readonly updated: string;
+  /** How far the latest session has come. One that was killed stays in its phase, and only `updated` tells. */
+  readonly phase: BatchState["phase"];
   /** The shard that is summarised, or null for all runs. */
   readonly shard: Shard | null;
   readonly valid: Validity;
   readonly exit_code: ExitCode;
   /** Why the runs ended early, or null if they did not. */
   readonly stopped: string | null;
+  /** The command that goes on where the session has stopped, if there is a reason to. */
+  readonly resume: string | undefined;
+  /** Whether this is a hunt that has ended at its first bug, and has not looked for others. */
+  readonly has_ended_at_find: boolean;
   /** How many runs have a result. Canaries, the runs with falsified answers, are not counted. */
   readonly runs: number;
   /** How many of the planned runs have no result. */
@@ -106,6 +130,11 @@ export interface Summary {
   readonly unjudged: number;
   /** Each known bug that came up, and the number of its runs. */
   readonly known_bugs: readonly { readonly bug: string; readonly runs: number }[];
+  /** The parked bugs that a hunt has accepted, and the families of faults that it has left out for their sake. */
+  readonly parked_bugs: NonNullable<Setup["parked"]>;
+  readonly avoided_families: readonly string[];
+  /** How many runs are unknown because they were interrupted. */
+  readonly interrupted: number;
   /** How many runs are unknown because the machine was overloaded. */
   readonly starved: number;
   /** All runs. A hunt and a large campaign list only some of those that are not valid (see `large-campaign.ts`). */
@@ -127,9 +156,9 @@ export interface Summary {
   readonly canary: object | null;
   /** The time that all processes together have spent on making runs. */
   readonly elapsed_ms: number;
-  /** Only for a hunt on real nodes: its distinct failures. */
-  readonly finds: readonly Find[] | null;
-  /** What such a hunt has seen at more than normal speed, and what came of it at normal speed. */
+  /** The distinct failures of the listed runs. */
+  readonly finds: readonly Find[];
+  /** What a hunt on real nodes has seen at more than normal speed, and what came of it at normal speed. */
   readonly finds_at_speed: readonly FindAtSpeed[];
   /** Only for a hunt on real nodes: its trials, elections, catch-ups and untried pairs. */
   readonly reached: HuntReach | null;
@@ -141,7 +170,8 @@ function rowOf(tally: Tally, run: number): SummaryRow {
   const { last, attempts, starvedBefore } = tally.state(run);
   // A hunt draws a run anew for each attempt, so the options must be those of the attempt that has the result.
   const cell = tally.endedRuns.find(({ result }) => result === last)?.cell ?? tally.cellOf(run);
-  const { workload, nemesis, settings, seed, on = null } = cell;
+  const { settings, seed, on = null } = cell;
+  const kept = tally.kept.get(run);
   const repeats = tally.repeats.get(run);
   const loadArgs = work.kind === "hunt" ? work.load_words : [];
   const command = isSimulatedHunt(tally.header)
@@ -152,8 +182,8 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     ...last,
     run: run + 1,
     title: cellTitle(cell),
-    workload,
-    nemesis,
+    workload: cell.workload ?? tally.setup?.workload ?? null,
+    nemesis: cell.nemesis ?? tally.setup?.nemesis ?? null,
     settings,
     on,
     attempts,
@@ -161,6 +191,8 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     exit_code: last?.exit_code ?? null,
     ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
     ...(repeats !== undefined && { repeats }),
+    ...(kept !== undefined && { kept }),
+    ...(kept?.directory !== undefined && { report: runDirectoryAt(kept.directory).reportFile }),
     ...(work.kind === "hunt" && { again: ["minos", ...command, ...loadArgs.map((arg) => quoted(arg))].join(" ") }),
   };
 }
@@ -225,8 +257,23 @@ function untestedIn({ notTested, traits, possiblePairs }: Tally): readonly Untes
   return possiblePairs.size === 0 ? applicable : applicable.filter(({ id }) => id !== "untried-families");
 }
 
-/** Summarises a tally. `whyStopped` says why the runs ended early, or is null. */
-export function summarise(tally: Tally, whyStopped: string | null): Summary {
+function findsIn({ header, endedRuns }: Tally, rows: readonly SummaryRow[]): readonly Find[] {
+  const { work } = header;
+  if (work.kind === "campaign") {
+    // A run that has confirmed its violations by experiments knows more than their symptoms.
+    const hasExperiments = ({ violations }: SummaryRow): boolean => confirmedAmong(violations).length > 0;
+    const others = rows.filter((row) => !hasExperiments(row));
+    return [...findsOf(rows.filter(hasExperiments), work.words, []), ...findsOfRuns(others)];
+  }
+  if (work.words === undefined) return findsOfRuns(rows, work.load);
+
+  const results = endedRuns.map(({ result }) => result);
+  return findsOf(rows, work.words, results);
+}
+
+/** Summarises a tally. `whyStopped` says why the runs ended early, for a caller that knows better than the record. */
+export function summarise(tally: Tally, whyStopped = tally.batchState?.stopped ?? null): Summary {
+  const phase = tally.batchState?.phase ?? "ended";
   const { mixed } = tally.images;
   const stopped = mixed === undefined ? whyStopped : describeChangedImage(mixed);
   const { header, shard, counts, runs, accepted } = tally;
@@ -242,7 +289,6 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
   const seenCodes = Object.values(exitCodes).filter((code) => counts[code] > 0);
 
   const reached = isRealHunt(header) ? reachOf(tally) : null;
-  const results = tally.endedRuns.map(({ result }) => result);
   const atSpeed = findsAtSpeed(tally.endedRuns);
   const hasOpenFind = atSpeed.some((find) => !find.is_settled);
 
@@ -257,7 +303,7 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
   };
   const valid = addUp(kinds, {
     hasEnoughClean: !hasLookedTooLittle && !lacksPromisedRuns(tally, notRun) && missing.length === 0,
-    isCutShort: stopped !== null && stopped !== timeIsUp,
+    isCutShort: phase !== "ended" || (stopped !== null && stopped !== timeIsUp),
   });
 
   // A run that may have met a bug leaves the other runs without a bound on the rate of bugs.
@@ -273,10 +319,16 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
     kind: work.kind,
     name: work.name,
     systems: systemsOf(header),
+    backends: tally.setup?.backends ?? [],
+    began: header.began,
+    updated: tally.updated ?? header.began,
+    phase,
     shard,
     valid: validityOf(exitCode),
     exit_code: exitCode,
     stopped,
+    resume: resumeCommandOf(tally, exitCode),
+    has_ended_at_find: hasFound({ tally }),
     runs,
     not_run: notRun,
     missing_shards: missing,
@@ -286,7 +338,10 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
     suspects: { runs: tally.suspects, accepted: tally.acceptedSuspects, groups: suspectGroupsOf(rows, work.words) },
     unjudged,
     known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
-    starved: rows.filter((row) => isStarved(row)).length,
+    parked_bugs: tally.setup?.parked ?? [],
+    avoided_families: tally.setup?.avoided_families ?? [],
+    interrupted: rows.filter((row) => row.interrupted === true).length,
+    starved: rows.filter((row) => row.interrupted !== true && isStarved(row)).length,
     results: isLarge(header) ? rowsToList(rows) : rows,
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     // A hunt lists only the runs that are not valid, and their coverage would understate it.
@@ -296,7 +351,7 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,
-    finds: isHunt && work.words !== undefined ? findsOf(rows, work.words, results) : null,
+    finds: findsIn(tally, rows),
     finds_at_speed: atSpeed,
     reached,
     hunt: isHunt

@@ -1,16 +1,15 @@
 // Words what the runs of a campaign have covered together (../summary/coverage.ts).
 import { plural } from "../../common/index.js";
-import { violationBound } from "../../run/index.js";
 import type { CampaignCoverage } from "../summary/coverage.js";
 import { prose, type SummaryLine } from "./summary-line.js";
 
 const maxPairsShown = 5;
 
 /**
- * Up to two lines. The first has the coverage, if any pair was possible. The second has an upper bound
- * of the rate of violations, if none was found. `valid` and `violations` are numbers of runs.
+ * Up to two lines. The first has the coverage, if any pair was possible. The second has the upper `bound`
+ * of the rate of violations that the `valid` runs give, if there is one.
  */
-export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly SummaryLine[] {
+export function coverageLines(coverage: CampaignCoverage, valid: number, bound: number | null): readonly SummaryLine[] {
   const { seen, possible, never_seen: neverSeen } = coverage;
   const lines: SummaryLine[] = [];
 
@@ -22,7 +21,6 @@ export function coverageLines(coverage: CampaignCoverage, valid: number, violati
     lines.push(...prose("covered", `${seen} of ${possible} ${subject}${missing}`));
   }
 
-  const bound = violations > 0 ? null : violationBound(valid);
   if (bound !== null) {
     const percent = Number((bound * 100).toPrecision(3));
     const rate = `at 95 % confidence, fewer than ${percent} % of such runs show one`;

@@ -8,14 +8,11 @@
 //   report   results/hunts/…/report.html
 //
 // The card of a find on the page has the rest (find-cards.ts).
-import { groupBy } from "../../checker/index.js";
 import { fromHere, plural } from "../../common/index.js";
 import { introductionOfLogLine } from "../../reports/index.js";
 import { isHit } from "../../run/index.js";
-import { classesOf } from "../batch/run-summary.js";
 import type { Find, SuspectGroup } from "../summary/finds.js";
 import { prose, verbatim, type SummaryLine } from "./summary-line.js";
-import type { SummaryRow } from "../summary/summary.js";
 
 /** The names of a find's violations, after their cause if that is known. */
 export const titleOfFind = (find: Find, names: readonly string[]): string =>
@@ -31,7 +28,7 @@ export const reportLine = (report: string | null | undefined, label = "report"):
 /** Names a find and its runs, as in "stale read in run 2". */
 export function headingOfFind(find: Find): string {
   const where = find.only_in_repeat === true ? `a repeat of run ${find.runs[0]}` : describeRuns(find.runs);
-  return `${titleOfFind(find, find.classes)} in ${where}`;
+  return `${titleOfFind(find, find.classes)} in ${where}${find.run_title === undefined ? "" : ` (${find.run_title})`}`;
 }
 
 export function findLines(find: Find): readonly SummaryLine[] {
@@ -42,11 +39,14 @@ export function findLines(find: Find): readonly SummaryLine[] {
     ...prose("found", headingOfFind(find), promise),
     ...(needsNoFault ? prose("steps", "It needs no fault.") : stepLines(steps)),
     ...prose("story", summary),
+    ...verbatim("case", ...(find.timeline ?? [])),
     ...prose("cause", causeSentences(find).join(" ")),
     ...prose("note", note),
     ...prose("status", status),
     ...prose("also", [...(confirmed ? doubtAboutRuns(find) : []), ...describeOthers(otherClasses)].join(" ")),
     ...reportLine(report),
+    // The next command of a hunt on real nodes repeats its find anyway.
+    ...verbatim("rerun", find.run_title === undefined ? undefined : find.again),
     ...find.other_failures.flatMap((other) => [
       ...prose("other", `A repeat had another failure: ${other.summary}`),
       ...reportLine(other.report, ""),
@@ -111,18 +111,9 @@ export function suspectLines(group: SuspectGroup): readonly SummaryLine[] {
   ];
 }
 
-/** The violated runs of a simulated hunt, by their classes. It may have thousands, so the first of each stands for all. */
-export const byClasses = (rows: readonly SummaryRow[]): readonly (readonly SummaryRow[])[] => [
-  ...groupBy(rows, (row) => classesOf(row).join()).values(),
-];
+/** The command that takes a find furthest. */
+export const nextCommandOf = ({ keep, shrink, inspect, again }: Find): string | undefined =>
+  keep ?? shrink ?? inspect ?? again;
 
-/** The lines about runs with the same violation, in a campaign or a simulated hunt. `details` replace those of the first run. */
-export function violationLines(rows: readonly SummaryRow[], details?: readonly SummaryLine[]): readonly SummaryLine[] {
-  const [first] = rows;
-  if (first === undefined) return [];
-
-  const where = describeRuns(rows.map(({ run }) => run));
-  const heading = `${classesOf(first).join(", ") || "violation"} in ${where} (${first.title})`;
-  const ofRun = [...prose("", first.summary), ...reportLine(first.report), ...verbatim("again", first.again)];
-  return [...prose("found", heading), ...(details ?? ofRun)];
-}
+export const nextCommandOfSuspects = ({ shrink, logs, again }: SuspectGroup): string | undefined =>
+  shrink ?? logs ?? again;

@@ -10,25 +10,20 @@ import { adviceOf } from "../../checker/index.js";
 import { fromHere } from "../../common/index.js";
 import { exitCodes, quoted, signatureOf } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { interrupted } from "../record/state.js";
 import { conclusionOfSelfTest } from "../self-test.js";
-import { byClasses, findLines, reportLine, suspectLines, violationLines } from "./find-text.js";
+import { findLines, nextCommandOf, nextCommandOfSuspects, reportLine, suspectLines } from "./find-text.js";
 import { defaultFindsAmong, newFindsAmong, type Find } from "../summary/finds.js";
 import { prose, verbatim, type SummaryLine } from "./summary-line.js";
 import { describeEffort, describeSummary, headingOf, reasonLines } from "./summary-text.js";
 import type { Summary, SummaryRow } from "../summary/summary.js";
 
-/** What the command knows beyond the summary. */
+/** Where the summary is shown. */
 export interface SummaryContext {
   /** The path of the summary's page, if it has one. */
   readonly page?: string | undefined;
-  /** The command that makes more runs, if that makes sense. */
-  readonly resume?: string | undefined;
   /** Set if this is the hunt whose find `minos ci add` takes without an argument. */
   readonly isLatest?: boolean | undefined;
-  /** What shrinking has made of the first violation of a simulated hunt, and the command that takes it further. */
-  readonly shrunk?: { readonly lines: readonly SummaryLine[]; readonly next: string } | undefined;
-  /** Further lines that bear on the result, such as those about parked bugs. */
-  readonly remarks?: readonly SummaryLine[] | undefined;
 }
 
 /** The paragraphs of the summary. Each find has its own. */
@@ -37,9 +32,6 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
   const finds = [
     selfTest?.findLines ?? [],
     ...withoutRepetitions(newFindsAmong(summary.finds)).map(findLines),
-    ...violatedRunsOf(summary).map((rows, index) =>
-      violationLines(rows, index === 0 ? context.shrunk?.lines : undefined),
-    ),
     ...summary.suspects.groups.map(suspectLines),
   ];
 
@@ -50,7 +42,6 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
     ...undecidedRunsOf(summary).flatMap(undecidedLines),
     ...reasonLines(summary),
     ...(selfTest?.lines ?? []),
-    ...(context.remarks ?? []),
     ...warningLines(summary),
     ...prose("system", ...summary.systems),
     ...prose("tried", describeEffort(summary)),
@@ -88,20 +79,13 @@ function warningLines({ valid, hunt, setup_warnings: ofSetup }: Summary): readon
 /** A hunt can have thousands of runs that are not valid, so the terminal names only this many. The page has more. */
 const maxRunsOfHunt = 3;
 
-/** The runs with a new violation, unless a hunt on real nodes has made finds of them. */
-function violatedRunsOf({ results, finds, hunt }: Summary): readonly (readonly SummaryRow[])[] {
-  if (finds !== null) return [];
-  const violated = results.filter((row) => labelOf(row) === "violation");
-  return hunt === null ? violated.map((row) => [row]) : byClasses(violated);
-}
-
 /** The runs without a verdict that bear on the exit code, and that no other line tells of. */
 function undecidedRunsOf(summary: Summary): readonly SummaryRow[] {
   const { results, hunt, valid, suspects, finds_at_speed: atSpeed, reached } = summary;
   const told = new Set([...atSpeed, ...(reached?.failed_boots ?? [])].flatMap(({ runs }) => runs));
   const undecided = results.filter((row) => {
     const isWithoutVerdict = row.exit_code !== null && row.exit_code >= exitCodes.unknown;
-    return isWithoutVerdict && suspicionOf(row) === null && !told.has(row.run);
+    return isWithoutVerdict && row.interrupted !== true && suspicionOf(row) === null && !told.has(row.run);
   });
   if (hunt === null) return undecided;
 
@@ -117,14 +101,14 @@ const undecidedLines = (row: SummaryRow): readonly SummaryLine[] => [
 ];
 
 /** What to do next: the commands for the finds, or else the advice for an unknown result, or else the command to resume. */
-export function nextLines(summary: Summary, context: SummaryContext): readonly SummaryLine[] {
-  const { resume } = context;
+export function nextLines(summary: Summary, context: SummaryContext = {}): readonly SummaryLine[] {
+  const { resume } = summary;
   const commands = commandsForFinds(summary, context);
   const whereToBegin = prose("advice", adviceOnSeveral(newFindsAmong(summary.finds)));
   if (commands.length > 0) return [...verbatim("resume", resume), ...whereToBegin, ...verbatim("next", ...commands)];
 
   // A run that an interrupt or the end of the budget has stopped only needs more time.
-  const hasAdvice = summary.valid === "unknown" && summary.stopped !== "interrupted";
+  const hasAdvice = summary.valid === "unknown" && summary.stopped !== interrupted;
   const explained = hasAdvice ? undecidedRunsOf(summary).filter((row) => row.cut_off !== "late") : [];
   const [reason] = explained.flatMap(({ unknown = [] }) => unknown);
   if (reason === undefined) return verbatim("next", resume);
@@ -132,7 +116,7 @@ export function nextLines(summary: Summary, context: SummaryContext): readonly S
 }
 
 const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
-  finds.length > 1 && finds.every(({ confirmed }) => !confirmed);
+  finds.length > 1 && finds.every(({ confirmed, keep, inspect }) => !confirmed && (keep ?? inspect) === undefined);
 
 /**
  * Whether an unconfirmed find has only stale or lost data of a class that a confirmed one has too. Other violations, such as crashes,
@@ -158,21 +142,20 @@ function adviceOnSeveral(finds: readonly Find[]): string | undefined {
     : undefined;
 }
 
-function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
+function commandsForFinds(summary: Summary, { isLatest = false }: SummaryContext): readonly string[] {
   const finds = newFindsAmong(summary.finds);
   const defaultFinds = isLatest ? defaultFindsAmong(finds) : [];
   const suggested = areSeveralAndUnconfirmed(finds)
     ? finds.slice(0, 1)
     : finds.filter((find) => !resemblesConfirmed(find, finds));
   const ofFinds = new Set(suggested.map((find) => commandForFind(find, defaultFinds.includes(find))));
-  const [[violated] = []] = violatedRunsOf(summary);
-  const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;
-  const ofSuspects = summary.suspects.groups.map(({ shrink, logs, again }) => shrink ?? logs ?? again);
-  return [...ofFinds, ofViolation, ...ofSuspects].flatMap((command) => command ?? []);
+  const ofSuspects = summary.suspects.groups.map(nextCommandOfSuspects);
+  return [...ofFinds, ...ofSuspects].flatMap((command) => command ?? []);
 }
 
 /** `minos ci add` needs no folder for the default finds of the latest hunt. */
-function commandForFind({ keep, shrink, again, directory }: Find, isDefault: boolean): string | undefined {
-  if (keep === undefined || directory === undefined) return shrink ?? again;
-  return isDefault ? keep.replace(` ${quoted(fromHere(directory))}`, "").replace(/ --find \d+$/, "") : keep;
+function commandForFind(find: Find, isDefault: boolean): string | undefined {
+  const { keep, directory } = find;
+  if (!isDefault || keep === undefined || directory === undefined) return nextCommandOf(find);
+  return keep.replace(` ${quoted(fromHere(directory))}`, "").replace(/ --find \d+$/, "");
 }

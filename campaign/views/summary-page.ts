@@ -2,15 +2,16 @@
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { adviceOf, groupBy, ownerOf, strengthOf } from "../../checker/index.js";
-import { campaignPage, type CampaignPageRun, type FindCard, type Growth, type PairCell } from "../../reports/index.js";
+import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
-import { exitLabels, labelOf } from "../batch/run-summary.js";
+import { exitLabels } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import { findCardsOf } from "./find-cards.js";
 import { blamesOf } from "../summary/origin.js";
 import type { HuntReach } from "../summary/reach.js";
 import { adviceOnTime, transitionKindsOf, transitionTitles } from "./reach-text.js";
-import { nextLines, type SummaryContext } from "./short-summary.js";
+import { nextLines } from "./short-summary.js";
+import { verbatim } from "./summary-line.js";
 import {
   coveredLines,
   describeEffort,
@@ -24,34 +25,34 @@ import type { Summary, SummaryRow } from "../summary/summary.js";
 import { titleOfFamily } from "../record/system-traits.js";
 import type { HuntFigures } from "../record/tally.js";
 
-interface PageContext extends Pick<SummaryContext, "resume" | "shrunk" | "remarks"> {
-  readonly live?: boolean;
-}
+const activities = { searching: "Making runs", shrinking: "Shrinking what it has found" } as const;
 
-/** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
-export function summaryPage(summary: Summary, directory: string, context: PageContext = {}): string {
-  const { live = false, resume, shrunk, remarks = [] } = context;
-  const { canary, hunt, combinations } = summary;
+/** The page, with links that lead from `directory` to the reports. */
+export function summaryPage(summary: Summary, directory: string): string {
+  const { canary, hunt, combinations, phase, began, updated } = summary;
   // A hunt and a large campaign list only some runs, so their page also gets the total.
   const listsAll = hunt === null && combinations === null;
+  const resume = summary.resume === undefined ? undefined : asTyped(summary.resume);
 
-  const cards = withShrunkRun(
-    findCardsOf(summary, (report) => linkTo(report, directory)),
-    summary,
-    shrunk,
-  );
+  const cards = findCardsOf(summary, (report) => linkTo(report, directory));
   // The card of a new find has its own command.
-  const next = cards.length > 0 && summary.valid !== true ? [] : nextLines(summary, { resume });
+  const next = cards.length > 0 && summary.valid !== true ? verbatim("resume", summary.resume) : nextLines(summary);
+  const typedNext = phase === "ended" ? next.map((line) => ({ ...line, text: asTyped(line.text) })) : [];
 
   return campaignPage({
     name: `${summary.name} in ${summary.systems.join(", ")}`,
     valid: summary.valid,
     heading: headingOf(summary),
     headline: `${describeSummary(summary)}. Tried: ${describeEffort(summary)}.`,
+    status: {
+      backends: summary.backends,
+      began,
+      updated,
+      underWay: phase === "ended" ? null : { activity: activities[phase], resume },
+    },
     finds: cards,
-    reasons: live
-      ? []
-      : [...reasonLines(summary), ...remarks, ...next.map((line) => ({ ...line, text: asTyped(line.text) }))],
+    runCount: summary.runs,
+    reasons: [...reasonLines(summary), ...typedNext],
     ...(hunt !== null && { reach: reachOfPage(summary, hunt, directory) }),
     runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),
@@ -62,15 +63,7 @@ export function summaryPage(summary: Summary, directory: string, context: PageCo
     lines: coveredLines(summary),
     gaps: uncoveredLines(summary),
     selfTest: conclusionOfSelfTest(canary)?.table ?? null,
-    live,
   });
-}
-
-/** Gives the card of a simulated hunt's first violation the command for its shrunk run. */
-function withShrunkRun(cards: readonly FindCard[], { results }: Summary, shrunk: SummaryContext["shrunk"]) {
-  const first = results.find((row) => labelOf(row) === "violation");
-  if (shrunk === undefined || first === undefined) return cards;
-  return cards.map((card) => (card.runs.includes(first.run) ? { ...card, next: asTyped(shrunk.next) } : card));
 }
 
 /** Of a run that the limit of disk space has removed, only the empty folder with its number is left. */
@@ -137,7 +130,8 @@ function pairCellsOf(reached: HuntReach, rows: readonly SummaryRow[], directory:
 }
 
 /** Who must act on a run that has ended without a verdict, and what they can do. */
-function ownerAndAdviceOf({ valid, exit_code: code, unknown: [reason] = [], error }: SummaryRow) {
+function ownerAndAdviceOf({ valid, exit_code: code, unknown: [reason] = [], error, interrupted }: SummaryRow) {
+  if (interrupted === true) return { owner: "nobody" } as const;
   if (code === null || typeof valid === "boolean") return {};
   if (reason !== undefined) return { owner: ownerOf(reason), advice: adviceOf(reason) };
 

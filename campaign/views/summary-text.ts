@@ -10,7 +10,7 @@ import { newFindsAmong } from "../summary/finds.js";
 import { findAtSpeedLines } from "./speed-text.js";
 import { whyReachIsTooSmall } from "../summary/reach.js";
 import { describeGaps, failedBootLines, reachLines, trialCountOf, unreachedLines } from "./reach-text.js";
-import { timeIsUp } from "../record/state.js";
+import { interrupted, timeIsUp } from "../record/state.js";
 import { describeMissingShards } from "../record/shards.js";
 import { plainLine, prose, type SummaryLine } from "./summary-line.js";
 import { isMostlyInconclusive, type Summary } from "../summary/summary.js";
@@ -32,7 +32,8 @@ export function describeSummary(summary: Summary): string {
     valid,
     violation: violation - accepted,
     suspect: suspects.runs,
-    unknown: unknown - suspects.runs - suspects.accepted,
+    unknown: unknown - suspects.runs - suspects.accepted - summary.interrupted,
+    interrupted: summary.interrupted,
     ...withoutVerdict,
     known: knownRunsOf(summary),
   };
@@ -139,18 +140,46 @@ const hasNewViolation = ({ counts, accepted }: Summary): boolean => (counts.viol
 
 /** What decides the exit code apart from the finds and the suspects: known bugs, errors, damage, and too few results. */
 export function reasonLines(summary: Summary): readonly SummaryLine[] {
-  const { stopped, reached } = summary;
+  const { reached } = summary;
+  // A session that was interrupted, or has not ended, has had no chance to look at enough.
+  const isComplete = summary.phase === "ended" && summary.stopped !== interrupted;
   return [
-    ...(stopped === null || stopped === timeIsUp ? [] : prose("stopped", stopped)),
+    ...prose("stopped", describeStop(summary)),
     ...prose("shards", describeMissingShards(summary.missing_shards)),
     ...summary.known_bugs.flatMap(({ bug, runs }) => prose("known", `${plural(runs, "run")}: ${bug}`)),
+    ...parkedLines(summary),
     ...suspicionLines(summary),
-    ...unjudgedLines(summary),
+    ...(isComplete ? unjudgedLines(summary) : []),
     ...summary.finds_at_speed.filter((find) => !find.is_settled).flatMap(findAtSpeedLines),
     ...(reached === null ? [] : failedBootLines(reached)),
     ...damageLines(summary),
-    ...(hasNewViolation(summary) ? [] : tooLittleLines(summary)),
+    ...(isComplete && !hasNewViolation(summary) ? tooLittleLines(summary) : []),
+    ...unlistedLines(summary),
   ];
+}
+
+/** A hunt is meant to use up its time, so the end of the budget is news only if planned runs are missing. */
+function describeStop({ stopped, not_run: notRun, runs }: Summary): string | undefined {
+  if (stopped !== timeIsUp) return stopped ?? undefined;
+  return notRun > 0 ? `the budget ran out after ${runs} of ${plural(runs + notRun, "run")}` : undefined;
+}
+
+/** Says which bugs a hunt has put up with, and what it has left untested for their sake. */
+function parkedLines({ parked_bugs: parked, avoided_families: avoided }: Summary): readonly SummaryLine[] {
+  const lines = parked.flatMap(({ name, title }) => prose("parked", `${name}: ${title}`));
+  if (avoided.length === 0) return lines;
+
+  const families = `${avoided.length === 1 ? "family" : "families"} ${avoided.join(", ")}`;
+  const gap = `The hunt has left out the ${families}, and so says nothing about further bugs that need those faults.`;
+  return [...lines, ...prose("", gap)];
+}
+
+/** Says so if there are too many violations to keep the details of each. */
+function unlistedLines({ counts: { violation = 0 }, results, combinations }: Summary): readonly SummaryLine[] {
+  const listed = results.filter(({ valid }) => valid === false).length;
+  // The finds of a large campaign come from all its runs, although it lists only some.
+  if (listed >= violation || combinations !== null) return [];
+  return prose("note", `the finds cover only the first ${listed} of ${violation} runs with a violation`);
 }
 
 function suspicionLines(summary: Summary): readonly SummaryLine[] {
@@ -166,8 +195,8 @@ function suspicionLines(summary: Summary): readonly SummaryLine[] {
 }
 
 /** Says why a hunt with few unknown runs does not pass. A campaign needs no such line, because it tolerates none. */
-function unjudgedLines({ unjudged, valid, hunt, results, stopped }: Summary): readonly SummaryLine[] {
-  if (unjudged === 0 || valid !== "unknown" || hunt === null || stopped === "interrupted") return [];
+function unjudgedLines({ unjudged, valid, hunt, results }: Summary): readonly SummaryLine[] {
+  if (unjudged === 0 || valid !== "unknown" || hunt === null) return [];
 
   const first = results.find((row) => row.exit_code !== 0 && kindOfRun(row) === "unjudged");
   return prose(
@@ -205,16 +234,13 @@ const warningLines = ({ hunt, setup_warnings: ofSetup }: Summary): readonly Summ
 
 /** What the runs have covered, and how rare a violation must be to have escaped them. */
 export function coveredLines(summary: Summary): readonly SummaryLine[] {
-  const { reached, pairs, damaged, suspects, counts, finds_at_speed: atSpeed } = summary;
-  const hasOpenFind = atSpeed.some((find) => !find.is_settled);
-  // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
-  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted + summary.unjudged === 0 && !hasOpenFind;
+  const { reached, pairs, finds_at_speed: atSpeed } = summary;
 
   return [
     ...totalLines(summary),
     ...(reached === null ? [] : reachLines(reached)),
     ...atSpeed.filter((find) => find.is_settled).flatMap(findAtSpeedLines),
-    ...coverageLines(pairs, givesBound ? cleanRunsOf(summary) : 0, counts.violation ?? 0),
+    ...coverageLines(pairs, cleanRunsOf(summary), summary.violation_rate_below),
     ...warningLines(summary),
   ];
 }
@@ -244,8 +270,12 @@ function totalLines({ hunt, reached }: Summary): readonly SummaryLine[] {
 /** What the runs have left out, with the advice for the most valuable things that no valid run has tested. */
 export function uncoveredLines(summary: Summary): readonly SummaryLine[] {
   const { reached, not_tested: entries } = summary;
-  const ofReach = reached === null ? [] : unreachedLines(reached);
-  if (entries.length === 0 || hasNewViolation(summary)) return ofReach;
+  const earlyEnd = "The hunt has ended at its first find. To look for other bugs, hunt again with `--keep-going`.";
+  const ofReach = [
+    ...(summary.has_ended_at_find ? prose("other bugs", earlyEnd) : []),
+    ...(reached === null ? [] : unreachedLines(reached)),
+  ];
+  if (entries.length === 0) return ofReach;
 
   const advice = adviceLines(entries);
   const pointer = `${advice.length === 0 ? "" : "The options are for a single run. "}summary.json has the whole list.`;
@@ -261,4 +291,5 @@ export const confidenceLines = (summary: Summary): readonly string[] =>
     ...(summary.reached === null ? [] : prose("tried", describeEffort(summary))),
     ...coveredLines(summary),
     ...uncoveredLines(summary),
+    ...prose("resume", summary.resume),
   ].map(plainLine);

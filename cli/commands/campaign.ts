@@ -5,7 +5,7 @@
 // each result to that folder (`BatchRecord`). So it can be resumed, or split into parts (shards) for several machines.
 // A campaign whose shards share one folder is a job, and a process that runs one of these shards is a worker.
 //
-// The work of one process on a campaign is a session, which ../perform-batch.ts carries out.
+// The work of one process on a campaign is a session, which campaign/course/ steers.
 // Without a file and without options for many runs, this command makes a single run, like `minos run`.
 import { cpus } from "node:os";
 import { Option, type Command } from "commander";
@@ -21,6 +21,7 @@ import {
   folderToResume,
   isJob,
   matrixOf,
+  openRuns,
   parseSeeds,
   parseShard,
   runsOfShard,
@@ -154,6 +155,7 @@ async function performCampaign(
       "--job needs --shard, and cannot be combined with --resume",
       "to resume a shard of a job, run the same command again (docs/hunt.md#use-many-machines)",
     );
+  if (folder !== undefined && options.dryRun === true) return printOpenRuns(options, folder, terminal);
   if (folder !== undefined) return openAndPerformBatch(() => resumeCampaign(options, folder, terminal), terminal);
 
   // A canary is a run in which Minos falsifies answers, to show that the test can fail. For a campaign, --canary is a
@@ -238,6 +240,16 @@ async function printRuns(
   await prepareAll(withoutCanary, { plans, cells });
 
   const indexes = runsOfShard({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
+  return listRuns(cells, indexes, terminal);
+}
+
+/** Carries out --dry-run for a stored campaign: validates it, and lists the runs that a resume would make. */
+async function printOpenRuns(options: CampaignOptions, path: string, terminal: Terminal): Promise<ExitCode> {
+  const { work, record } = await reopenCampaign(options, path);
+  return listRuns(work.cells, openRuns(record), terminal);
+}
+
+function listRuns(cells: readonly Cell[], indexes: Iterable<number>, terminal: Terminal): ExitCode {
   const runs: Cell[] = [];
   for (const index of indexes) {
     const cell = cells[index];
@@ -357,15 +369,10 @@ async function beginCampaign(options: CampaignOptions, campaign: Campaign, termi
 const budgetOf = ({ budget }: CampaignOptions): number | null =>
   budget === undefined ? null : parseDuration(budget, "--budget");
 
-/** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
-export async function resumeCampaign(
-  options: CampaignOptions,
-  path: string,
-  terminal: Terminal,
-): Promise<BatchSession> {
+/** Reads a stored campaign and prepares its runs, but writes nothing. Throws UsageError, also if its system has changed. */
+async function reopenCampaign(options: CampaignOptions, path: string) {
   const { folder, work } = folderToResume(options.results, path, "campaign");
   const record = new BatchRecord(folder);
-  const { header } = folder;
 
   // `words` are the options of the runs as the user typed them. `work.runs` is the number of ordinary cells, and the
   // cells that follow them are those of the canaries.
@@ -374,7 +381,18 @@ export async function resumeCampaign(
     { ...work, cells: work.cells.slice(0, work.runs) },
   );
 
-  assertSameBuild(header, prepared.build);
+  assertSameBuild(folder.header, prepared.build);
+  return { work, record, prepared };
+}
+
+/** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
+export async function resumeCampaign(
+  options: CampaignOptions,
+  path: string,
+  terminal: Terminal,
+): Promise<BatchSession> {
+  const { work, record, prepared } = await reopenCampaign(options, path);
+  const { header } = record;
   // The stored time limit of a job applies only to its workers, and not to a person who resumes it later.
   const leftMs = isJob(header)
     ? (budgetOf(options) ?? Infinity)
@@ -402,8 +420,18 @@ export async function sessionOf(
   // Warn about limits of the backend, and about what killed runs have left behind on this machine.
   for (const text of [...(prepared.on.notes ?? []), ...(await leftoverNotes(prepared.on))]) note(text);
 
+  const plans = prepared.plans ?? [prepared.plan];
+  record.isSetUp({
+    backends: [...new Set(plans.map(({ on }) => on))],
+    // A hunt draws the workloads and the faults of each run.
+    ...(record.header.work.kind === "campaign" && {
+      workload: sharedAmong(plans.map(({ workload }) => workload.name)),
+      nemesis: sharedAmong(plans.map(({ nemesis }) => nemesis.name)),
+    }),
+  });
+
   const askedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
-  const fixedParallel = await fixedRunsAtOnce(prepared.plans ?? [prepared.plan], askedParallel, note);
+  const fixedParallel = await fixedRunsAtOnce(plans, askedParallel, note);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
   const automatic =
@@ -423,6 +451,9 @@ export async function sessionOf(
     untilMs: performance.now() + leftMs,
   };
 }
+
+const sharedAmong = (names: readonly string[]): string | undefined =>
+  new Set(names).size === 1 ? names[0] : undefined;
 
 /** Parses --parallel; null means auto. */
 function parallelFrom(text: string): number | null {

@@ -10,18 +10,16 @@ import {
   defaultRegressions,
   Finisher,
   parkedBugsOf,
-  prose,
   realHuntOf,
   realHuntRunner,
   titlesOfFamilies,
   withParkedRegressions,
 } from "../../campaign/index.js";
-import type { HuntWork, RealHunt, SummaryLine } from "../../campaign/index.js";
+import type { HuntWork, RealHunt } from "../../campaign/index.js";
 import { formatDuration, plural, UsageError } from "../../common/index.js";
 import { parkedFoldersIn, sourceOf } from "../../plan/index.js";
-import { forgetStates, type ExitCode, type KnownBug } from "../../run/index.js";
+import { forgetStates, type ExitCode } from "../../run/index.js";
 import { folded } from "../labelled.js";
-import type { SummaryAdditions } from "../perform-batch.js";
 import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
@@ -127,11 +125,11 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
     const why = `The bug ${basename(folder)} was not parked for this hunt's system, client, version and settings`;
     for (const line of folded("note", `${why}, so the hunt does not accept it.`)) terminal.err(line);
   }
-  const { avoided } = avoidingParkedBugs(hunt);
-  const tellOfParkedBugs = async (): Promise<SummaryAdditions> => ({
-    remarks: parkedLines(parked, avoided),
-    document: { parked: parked.map(({ link }) => basename(link)), avoided_families: avoided },
+  record.isSetUp({
+    parked: parked.map(({ link, title }) => ({ name: basename(link), title })),
+    avoided_families: [...avoidingParkedBugs(hunt).avoided],
   });
+  const documentOf = () => ({ parked: parked.map(({ link }) => basename(link)) });
 
   return openAndPerformBatch(async () => {
     const options = { results, ...(parallel && { parallel: String(parallel) }) };
@@ -142,28 +140,13 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
 
     const runner = realHuntRunner(hunt, record, session);
     // The folder of a job may lie behind a network, which is too slow for the disks of a cluster.
-    if (record.isWorker && shrinkBudget === undefined) return { ...session, runner, after: tellOfParkedBugs };
+    if (record.isWorker && shrinkBudget === undefined) return { ...session, runner, documentOf };
 
     const cluster = clusterSettingsFrom(ofEveryRun);
     const { knownBugs } = ofEveryRun;
     const beside = new Finisher(record, { ...session, knownBugs, cluster, extraMs: shrinkBudget ?? 0 });
-    return { ...session, runner, beside, after: tellOfParkedBugs };
+    return { ...session, runner, beside, documentOf };
   }, terminal);
-}
-
-/** Says which bugs the hunt has put up with, and what it has left untested for their sake. */
-function parkedLines(parked: readonly KnownBug[], avoided: readonly string[]): readonly SummaryLine[] {
-  const lines = parked.flatMap(({ link, title }) => prose("parked", `${basename(link)}: ${title}`));
-  if (avoided.length === 0) return lines;
-
-  const families = `${avoided.length === 1 ? "family" : "families"} ${avoided.join(", ")}`;
-  return [
-    ...lines,
-    ...prose(
-      "",
-      `The hunt has left out the ${families}, and so says nothing about further bugs that need those faults.`,
-    ),
-  ];
 }
 
 /** The file that remembers which crash points were tried. All hunts in the same version of a system share it. */

@@ -138,7 +138,7 @@ export function registerHunt(command: Command, session: Session): void {
     .addOption(
       durationOption(
         "--shrink-budget <duration>",
-        "How long Minos may go on reducing failed runs after the search has ended. On real nodes, it also does that during the search. (default: 30s in simulation, and no further time on real nodes)",
+        "How long Minos may go on reducing failed runs after the search has ended. On real nodes, it also does that during the search. (default: 30s in simulation, and no further time on real nodes or with --keep-going)",
       ),
     )
     .addOption(flagOf("known_bugs").conflicts("resume"))

@@ -146,7 +146,7 @@ async function repeatStarved(directory: string, signal: AbortSignal, terminal: T
 
   const session = await resumeCampaign({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
-  return repeatRuns({ ...session, untilMs }, runs, { signal }, terminal).finally(() => session.record.close());
+  return repeatRuns({ ...session, untilMs }, runs, signal, terminal).finally(() => session.record.close());
 }
 
 /** Kubernetes or another engine may need this long to notice a dead machine, and to start its workers elsewhere. */

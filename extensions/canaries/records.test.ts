@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { BatchFolder } from "../../campaign/record/folder.js";
 import type { BatchRecord } from "../../campaign/record/record.js";
-import { isShardDone, openRuns } from "../../campaign/course/session.js";
+import { isShardDone } from "../../campaign/course/session.js";
+import { openRuns } from "../../campaign/summary/resume.js";
 import { summarise, summaryOfFolders } from "../../campaign/summary/summary.js";
 import {
   campaignWork,

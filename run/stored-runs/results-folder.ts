@@ -173,7 +173,7 @@ export function createRunDirectory(resultsFolder: string, name: string, startedA
  * Points the link `latest` at a run. Where possible a rename replaces it atomically, because runs may start at the same
  * time. On a file system without links, nothing happens.
  */
-function pointLatestAt(resultsFolder: string, path: string): void {
+export function pointLatestAt(resultsFolder: string, path: string): void {
   const temporary = draftOf(join(resultsFolder, ".latest"));
   const link = join(resultsFolder, "latest");
   try {

@@ -1,14 +1,7 @@
-// The part of `minos hunt` for a system that can be simulated. The runs are simulated in threads, and the first
-// violation is shrunk into a replay file (hunt-case.ts).
+// The part of `minos hunt` for a system that can be simulated. The runs are simulated in threads, and each
+// find is shrunk into a replay file (hunt-case.ts).
 import { availableParallelism } from "node:os";
-import {
-  folderToResume,
-  isSimulatedHunt,
-  labelOf,
-  type HuntWork,
-  type Summary,
-  type SummaryLine,
-} from "../../../campaign/index.js";
+import { folderToResume, isSimulatedHunt, type HuntWork, type Summary } from "../../../campaign/index.js";
 import { withWatchdog, type TryRun } from "./guard.js";
 import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad, type Hunt } from "./hunt.js";
 import { givenOptions, isPath, isVirtualBackend, namedSystems, sourceOf } from "../../../plan/index.js";
@@ -24,10 +17,9 @@ import {
   type HuntFlags,
   type HuntOfMode,
   type HuntPreparation,
-  type SummaryAdditions,
   type Terminal,
 } from "../../../cli/index.js";
-import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
+import { keepFailures } from "./hunt-case.js";
 
 const defaultBudgetMs = 60_000;
 const defaultShrinkMs = 30_000;
@@ -84,32 +76,27 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
   };
   const { record, work, hunt, leftMs } = await openHunt(flags, preparation, terminal);
 
-  // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
-  const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
-  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<SummaryAdditions> => {
-    const remarks: SummaryLine[] = [];
-    for (const { cause, runs } of suspects.groups) {
-      const [firstRun = 1] = runs;
-      const plan = planOfRun(firstRun);
-      remarks.push(...(await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results })));
-    }
+  record.isSetUp({ backends: [hunt.planOf(work.first_seed).on] });
 
-    const found = results.find((row) => labelOf(row) === "violation");
-    if (found === undefined) return { remarks, document: { replay: null } };
-    const plan = planOfRun(found.run);
-    const options = {
-      tryRun,
-      load: { ...work.load, knownBugs: undefined },
-      resultsFolder: flags.results,
-      limitMs: work.keep_going ? 0 : (flags.shrinkBudget ?? defaultShrinkMs),
-    };
-    const kept = await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal);
-    return { remarks, shrunk: kept?.shrunk, document: { replay: kept?.replay ?? null } };
-  };
+  const shrinkMs = flags.shrinkBudget ?? (work.keep_going ? 0 : defaultShrinkMs);
+  const keeping = { record, work, hunt, tryRun, shrinkMs, resultsFolder: flags.results, terminal };
+  return performBatch(
+    {
+      record,
+      runner: huntRunner(work, hunt),
+      workers: flags.parallel ?? availableParallelism(),
+      untilMs: performance.now() + leftMs,
+      finish: (summary, signal) => keepFailures(summary, { ...keeping, signal }),
+      documentOf: (summary) => ({ replay: firstReplayOf(summary) }),
+    },
+    terminal,
+  );
+}
 
-  const untilMs = performance.now() + leftMs;
-  const workers = flags.parallel ?? availableParallelism();
-  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstFailures }, terminal);
+/** The field `replay` of the document of `--json`: the replay file of the first find that has one. */
+function firstReplayOf({ results }: Summary) {
+  const { kept, report } = results.find((row) => row.kept?.replay !== undefined) ?? {};
+  return kept === undefined ? null : { ...kept.replay, report };
 }
 
 /** The load of a simulated hunt: what the options fix for all its runs. Throws UsageError. */

@@ -2,7 +2,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExitCode } from "../../../run/exit-code.js";
 import { readResults } from "../../../campaign/browse/stored-results.js";
-import { openRuns, performSession } from "../../../campaign/course/session.js";
+import { performSession } from "../../../campaign/course/session.js";
+import { openRuns } from "../../../campaign/summary/resume.js";
 import { summaryPage } from "../../../campaign/views/summary-page.js";
 import { summarise, summaryOfFolders } from "../../../campaign/summary/summary.js";
 import { Tally } from "../../../campaign/record/tally.js";

@@ -170,12 +170,12 @@ export const rerunOfReplay = (path: string, plan: Plan): string => commandOnFile
 /** Simulates the plan of a replay file, and stores the run with its report. */
 export function runReplay(
   file: string,
-  options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
+  options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver; signal?: AbortSignal },
 ) {
-  const { plan, system, resultsFolder, observer } = options;
+  const { plan, system, resultsFolder, ...ofRun } = options;
   return runTest(storedTest(plan, system), {
+    ...ofRun,
     results: resultsFolder,
-    observer,
     rerun: () => rerunOfReplay(file, plan),
   });
 }

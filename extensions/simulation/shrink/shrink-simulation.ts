@@ -3,6 +3,7 @@
 // Removing anything from a plan shifts the random choices after it, so a smaller plan may pass only by chance. Each
 // candidate therefore gets several seeds, and is kept with the first seed that reproduces the failure.
 import { createHash } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { sourceOf } from "../../../plan/index.js";
 import { signatureOf, type Plan, type Signature, type SystemWithParts } from "../../../run/index.js";
@@ -22,6 +23,8 @@ export interface ShrinkOptions {
    */
   readonly tryRun?: TryRun;
   readonly limitMs: number;
+  /** Ends the shrinking early, with the smallest run so far. */
+  readonly signal?: AbortSignal;
   /** The clock for `limitMs`. Default: wall time. On a shared machine, processor time gives steadier results. */
   readonly nowMs?: () => number;
   /** Gets the size of the original run, and then that of each smaller one. */
@@ -35,7 +38,7 @@ export interface Shrunk {
   readonly tried: number;
   /** The time that the shrinking took, by the clock `nowMs`. */
   readonly elapsedMs: number;
-  /** Whether the time limit ended the search. */
+  /** Whether the time limit or the signal ended the search. */
   readonly isOutOfTime: boolean;
   /** The error of the first candidate that could not be judged, such as an endless loop in a program. Null if none. */
   readonly unjudged: string | null;
@@ -73,7 +76,8 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   /** The hashes of a program's candidates that did not fail. Without them, each round would try many of these again. */
   const passed = new Set<string>();
   /** Whether another run may start: even one as slow as the slowest so far would end within the limit. */
-  const hasTime = (): boolean => tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
+  const hasTime = (): boolean =>
+    options.signal?.aborted !== true && tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
 
   /**
    * Whether a program's plan reproduces the failure in the worker thread, where an endless loop can be stopped. Only a
@@ -90,6 +94,8 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
 
   async function simulate(plan: Plan): Promise<Result & { readonly judged?: JudgedSimulation }> {
     tried += 1;
+    // A simulation never waits for the event loop, so neither Ctrl-C nor a timer would be handled without this turn.
+    await setImmediate();
     const startMs = nowMs();
     try {
       if (needsWatchdog(plan) && !(await failsInThread(plan))) return {};
