@@ -139,3 +139,24 @@ test("the last statement of a slow poller gets its share of the hits", () => {
 test("a job is spared after two hits, even in a batch with new ones, and in statements that do not name it", () => {
   expect(hitsOfPoller((second) => [-1, second])).toHaveLength(2);
 });
+
+test("error answers hit only the requests that can get one, and leave most of those alone", () => {
+  let nowMs = 0;
+  const { trace } = recordingTrace(() => nowMs);
+  const chooser = new RequestChooser({ trace, link, breakages: ["error-answer"], random: createRandom(1) });
+  const hits: string[] = [];
+
+  const jobCount = 400;
+  for (let job = 1; job <= jobCount; job += 1) {
+    for (const [kind, errors] of [["SELECT", []] as const, ["INSERT", ["deadlock"]] as const]) {
+      nowMs += 25;
+      const sighting = { kind, errors, moment: "request", connection: 1, ids: [job], hasData: false } as const;
+      trace.learn(link, sighting);
+      if (chooser.choose(sighting) !== null) hits.push(kind);
+    }
+  }
+
+  expect(new Set(hits)).toEqual(new Set(["INSERT"]));
+  expect(hits.length).toBeGreaterThan(5);
+  expect(hits.length).toBeLessThan(jobCount / 10);
+});

@@ -22,6 +22,8 @@ import { momentOfBreakage } from "./events.js";
 const waitsMs = {
   /** This lets a retry get through, and keeps the number of unknown outcomes small. */
   least: 60,
+  /** An error costs the caller no pause for a new connection, so it would otherwise fail most of the submits. */
+  afterError: 1_000,
   /** A kind gives way for this long to a more valuable one, which may never come. */
   forBetterKind: 400,
   /** A kind gives way for longer to one that the plan names or that was never hit, and in a fault with a single hit. */
@@ -81,6 +83,7 @@ export class RequestChooser {
   /** What the link has carried since the last break, or since the start of the fault, which resets its connections. */
   #sinceBreak: { firstMs: number; sightings: number; resumedMs: number | null } | null = null;
   #hitsInRow = 0;
+  #hasGivenError = false;
   /** A request without an id may belong to the job that was named last, so its hit counts for that job. */
   #latestIds: readonly number[] = [];
   /** How often each kind has passed in each way since the last hit. */
@@ -150,7 +153,7 @@ export class RequestChooser {
 
     // Some kinds come only while the caller connects or recovers, so a kind's first hit need not wait for the work.
     const isNew = !this.#kinds.wasEverHit(kind, how);
-    if (!isNew && !hasWorkedFor(waitsMs.least)) return false;
+    if (!isNew && !hasWorkedFor(this.#hasGivenError ? waitsMs.afterError : waitsMs.least)) return false;
 
     // Some kinds come only on a connection that has lived for a while, which quick repeats would never allow.
     const awaitsNewKind = !isNew && this.options.breakages.some((way) => this.#kinds.neverHitCount(way) > 0);
@@ -228,6 +231,7 @@ export class RequestChooser {
     this.#sinceBreak = null;
     this.#passCounts.clear();
     this.#hitsInRow += 1;
+    this.#hasGivenError = how === "error-answer";
 
     // A second break can also hide a bug, such as a retry that writes twice. So half of the retries pass.
     if (isRetry || isFirst || random.chance(0.5)) return;
