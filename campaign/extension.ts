@@ -10,6 +10,7 @@ import type { CiContext } from "./repro/regressions/cluster-runs.js";
 import type { Meter } from "./repro/regressions/measures.js";
 import type { DraftInput, Regression, RegressionDraft, RegressionKind } from "./repro/regressions/regressions.js";
 import type { StoredRepro } from "./repro/repro.js";
+import type { Find } from "./repro/trials/find.js";
 
 export interface CampaignExtension {
   /** How the runs on the extension's backends are made in numbers, repeated and kept, if not as those on real nodes. */
@@ -35,12 +36,33 @@ export interface ExperimentKind {
   readonly name: string;
   /** Set if each experiment needs a run of its own. By default, all those of one system share a run. */
   readonly repeatsAlone?: true;
+  /** About how long such a run takes. `minos ci --budget` plans with that. Default: a minute. */
+  readonly usualRunMs?: number;
   /** The plan of one run that repeats all these experiments on the system of `plan`. Throws UsageError for a damaged design. */
   planToRepeat(plan: Plan, designs: readonly Experiment["design"][]): PlanFields;
   /** What has come of this one of the designs in such a run. */
   outcomeOf(design: Experiment["design"], run: RunSummary): ExperimentOutcome;
   /** Whether the violation of an ordinary run is the bug that the experiment of `confirmed` provokes. */
   explains?(confirmed: SeenViolation, violation: SeenViolation): boolean;
+  /** Present if experiments can confirm the failure of an ordinary run (repro/by-experiment.ts). */
+  readonly confirmer?: Confirmer;
+}
+
+export interface Confirmer {
+  /** What it does, in words that can follow "Minos tries to". */
+  readonly task: string;
+  /** Whether it is worth trying for a run with this failure. */
+  suits(violation: SeenViolation): boolean;
+  /** Makes runs with `run`, which resolves to null once the time is over. */
+  confirm(find: Find, run: (plan: PlanFields) => Promise<RunSummary | null>): Promise<ConfirmingRuns>;
+}
+
+/** The runs whose experiments have always failed. */
+export interface ConfirmingRuns {
+  /** The run that repeats the failure of the find, or null if none does. */
+  readonly ofFind: RunSummary | null;
+  /** Those that repeat further violations of the recorded run. */
+  readonly others: readonly RunSummary[];
 }
 
 /**

@@ -108,6 +108,7 @@ export {
 } from "./repro/regressions/regressions.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { shrinkRun, type ShrunkRun } from "./repro/shrink-run.js";
+export { confirmByExperiment, type ConfirmingRun } from "./repro/by-experiment.js";
 export { trialsOf } from "./repro/trials/candidate.js";
 export { readFind, type Find, type Symptom } from "./repro/trials/find.js";
 export {
@@ -135,6 +136,9 @@ export { describeRate, percentAtLeast } from "./repro/trials/rate-text.js";
 export { campaignSelfTest, conclusionOfSelfTest, type CampaignSelfTest, type NotApplicable } from "./self-test.js";
 
 // Only extensions use the following, outside of this folder.
+export { canLoop, recordedCandidateOf, sequencesOf } from "./repro/trials/candidate.js";
+export { prunedTrials } from "./repro/trials/prune.js";
+export type { ConfirmingRuns } from "./extension.js";
 export { injectedFaults } from "./repro/injected-faults.js";
 export type { CiContext } from "./repro/regressions/cluster-runs.js";
 export { systemsOf } from "./summary/tested-systems.js";

@@ -99,3 +99,7 @@ export const wrappingResults = (terminal: Terminal): Terminal => ({
   ...terminal,
   out: (text) => terminal.out(wrappedFor(process.stdout, text)),
 });
+
+/** The numbered steps that repeat a failure. */
+export const stepLines = (steps: readonly string[]): readonly string[] =>
+  steps.flatMap((step, index) => folded(`step ${index + 1}`, step));

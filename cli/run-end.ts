@@ -16,7 +16,7 @@ import {
 } from "../checker/index.js";
 import { speedText } from "../history/index.js";
 import { describeFurtherViolations, figuresOf, meaningOf, ownerSentences, type StoryParts } from "../reports/index.js";
-import { folded, labelled } from "./labelled.js";
+import { folded, stepLines, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
 import { headLines, violationTitle } from "./verdict-text.js";
 
@@ -117,7 +117,7 @@ export function storyLines(
   return [
     ...headLines(verdict, title, colors),
     ...foldedIfAny("", whatBroke),
-    ...foldedIfAny("faults", circumstances),
+    ...(first?.experiment === undefined ? foldedIfAny("faults", circumstances) : stepLines(first.experiment.steps)),
     ...foldedIfAny("advice", advice),
     ...foldedIfAny("note", [...remarks, ...describeFurtherViolations(verdict)]),
   ];

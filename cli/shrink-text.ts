@@ -3,12 +3,13 @@
 // A real run may fail one time and pass the next, so the result consists of counts. Its rate comes only from the last
 // runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
 import { describeRate, lowerBoundsOf, trialsOf, type Find, type ShrunkRun, type Symptom } from "../campaign/index.js";
-import { groupBy } from "../checker/index.js";
+import type { ConfirmingRun } from "../campaign/index.js";
+import { describeMeasured, groupBy } from "../checker/index.js";
 import { fromHere, formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { commandOnFile } from "../plan/index.js";
-import { classesOfSignature, describeSymptoms } from "../run/index.js";
-import { folded, labelled } from "./labelled.js";
+import { classesOfSignature, describeSymptoms, runDirectoryAt } from "../run/index.js";
+import { folded, labelled, stepLines } from "./labelled.js";
 
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 
@@ -157,4 +158,27 @@ function faultLines(fault: ShrinkDocument["faults"][number], passes: number): re
     ...folded(`fault ${index}`, `${title}${passes === 1 ? "" : when}`),
     ...folded("", `${needed === true ? "needed" : "undecided"}: ${evidence}`),
   ];
+}
+
+/** The document of `--json` if an experiment repeats the failure, so that no fault had to be shrunk. */
+export function experimentDocument({ folder, plan }: Find, ofFind: ConfirmingRun, others: readonly ConfirmingRun[]) {
+  const commandFor = (command: string, path: string): string => commandOnFile(`minos ${command}`, fromHere(path), plan);
+  const documentOf = ({ folder: confirming, experiment: { title, steps, measured } }: ConfirmingRun) => {
+    const { reportFile, planFile } = runDirectoryAt(confirming);
+    const commands = { again: commandFor("run --plan", planFile), keep: commandFor("ci add", confirming) };
+    return { title, steps, measured, report: reportFile, plan: planFile, ...commands };
+  };
+
+  return { run: folder, end: "finished", reproduced: true, ...documentOf(ofFind), other_finds: others.map(documentOf) };
+}
+
+export function experimentLines(document: ReturnType<typeof experimentDocument>): readonly string[] {
+  return [document, ...document.other_finds].flatMap((find, index) => [
+    ...folded(index === 0 ? "shrunk" : "also found", `${find.title}.`),
+    ...stepLines(find.steps),
+    labelled("fails in", describeMeasured(find)),
+    labelled("report", fromHere(find.report)),
+    labelled("rerun", find.again),
+    labelled("next", find.keep),
+  ]);
 }

@@ -29,7 +29,7 @@ export type { NodeLog } from "./logs/table.js";
 export { notesOf, sentencesOf, storyPartsOf } from "./story/story.js";
 export type { Story, StoryFigure, StoryParts } from "./story/story.js";
 export { introductionOfLogLine } from "./story/phrases.js";
-export { confirmationFileName, type Confirmation } from "./story/confirmation.js";
+export { confirmationFileName, confirmationOf, type Confirmation } from "./story/confirmation.js";
 export { PackedHistory } from "./encoding/pack-events.js";
 export type { DrawingInput, Panel, PanelInput, ReportsExtension, StorySources } from "./extension.js";
 

@@ -32,13 +32,14 @@ import { type Session, type SessionObserver, type WorkBesideRuns } from "../cour
 import { hasFound } from "../summary/resume.js";
 import { timeIsUp } from "../record/state.js";
 import type { Tally } from "../record/tally.js";
+import { confirmByExperiment, confirmerOf } from "../repro/by-experiment.js";
 import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
 import { describeSteps } from "../repro/steps.js";
 import { readFind, type Find } from "../repro/trials/find.js";
 import { describeRate } from "../repro/trials/rate-text.js";
 import type { Attempt } from "../repro/trials/search.js";
-import { otherFailuresIn, withTurn } from "./other-failures.js";
+import { confirmingRunsIn, otherFailuresIn, withTurn } from "./other-failures.js";
 
 /**
  * The share of the machine's time that the repeats get. With half of it from the start, a hunt would miss bugs in releases that have
@@ -78,6 +79,8 @@ interface OpenFind {
   /** The folders that lead from the search's run to the repeat with the failure. Empty if the failure is that of the run. */
   readonly repeatFolders: readonly string[];
   readonly repeats: Experiments | undefined;
+  /** Whether the failure looks new, and experiments may confirm it within seconds (../repro/by-experiment.ts). */
+  readonly goesFirst: boolean;
 }
 
 export class Finisher implements WorkBesideRuns {
@@ -87,6 +90,8 @@ export class Finisher implements WorkBesideRuns {
   #repeatsOfTurn: Attempt[] | null = null;
   /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
   readonly #passedOver = new Set<string>();
+  /** Whether the experiments of a find that goes first are under way. */
+  #isHurrying = false;
   /** False once the repeats have ended for good, so that the search never waits for a turn that will not come. */
   #givesTurns = true;
 
@@ -98,10 +103,14 @@ export class Finisher implements WorkBesideRuns {
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
     const share = (): number => shareOfRepeats(record.tally, this.#repeatsOfTurn);
     this.roomOfRuns = shared.join(() => 1 - share());
-    this.#roomOfRepeats = shared.join(
-      share,
-      () => this.#givesTurns && searchShouldRest(record.tally, this.#repeatsOfTurn) && this.#nextFind !== undefined,
-    );
+    this.#roomOfRepeats = shared.join(share, () => this.#givesTurns && this.#needsMachine);
+  }
+
+  /** A run of the search may hold its place for minutes, so none starts while experiments wait for one. */
+  get #needsMachine(): boolean {
+    if (this.#isHurrying) return true;
+    if (searchShouldRest(this.record.tally, this.#repeatsOfTurn)) return this.#nextFind !== undefined;
+    return this.#repeatsOfTurn === null && this.#nextFind?.goesFirst === true;
   }
 
   get #nextFind(): OpenFind | undefined {
@@ -165,20 +174,33 @@ export class Finisher implements WorkBesideRuns {
       this.#repeatsOfTurn = [];
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
+      const ofRuns = { ...limits, cutOff, executable, cluster, knownBugs };
+
+      this.#isHurrying = open.goesFirst;
+      const byExperiment = await confirmByExperiment(find, ofRuns).finally(() => {
+        this.#isHurrying = false;
+      });
+      const confirmed = confirmingRunsIn(find, byExperiment);
+      if (confirmed.length > 0) {
+        const experiments = { ...noExperiments, ...repeats, turns };
+        this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others: confirmed }));
+      }
+      if (byExperiment.ofFind !== null) {
+        observer.onRepeated?.(run, byExperiment.ofFind.folder);
+        return true;
+      }
+
       // Tuning takes as many runs as it would take to confirm the next find, and only makes a regression quicker.
       const shrunk = await shrinkRun(find, {
-        ...limits,
-        cutOff,
-        executable,
-        cluster,
-        knownBugs,
+        ...ofRuns,
+        budgetMs: Math.min(budgetMs, endMs - performance.now()),
         tunesOnlyIfRare: true,
         onAttempt: (attempt) => this.#repeatsOfTurn?.push(attempt),
       });
       if (shrunk.attempts.length === 0) return false;
 
       const experiments = experimentsOf(find, shrunk, turns);
-      const others = otherFailuresIn(find, shrunk.attempts);
+      const others = [...confirmed, ...otherFailuresIn(find, shrunk.attempts)];
       this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others }));
     } catch (error) {
       // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
@@ -278,7 +300,10 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   // Each repeat has the size of its run, and a larger cluster takes more of the machine.
   const costOf = (run: NumberedRun): number => workLeftOf(run) * (tally.cellOf(run.run).nodes ?? 1);
 
-  const openAmong = (candidates: readonly RunsOfFind[]): readonly OpenFind[] => {
+  const openAmong = (
+    candidates: readonly RunsOfFind[],
+    { areNew }: { readonly areNew: boolean },
+  ): readonly OpenFind[] => {
     const open = candidates.flatMap(({ subject, runs, sightings }) => {
       const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
       // The faults of the opening are experiments already, and no shrinking can make them smaller.
@@ -288,9 +313,10 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
 
       const { run, directory, repeatFolders = [], repeats } = chosen;
       const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
-      const rank = countedTurns + Number(confirmedSymptoms.includes((subject ?? chosen).find));
+      const goesFirst = areNew && turns === 0 && confirmerOf(decisiveFailureOf(chosen)) !== undefined;
+      const rank = goesFirst ? -2 : countedTurns + Number(confirmedSymptoms.includes((subject ?? chosen).find));
       // Each step of shrinking waits for a failure, and one that the search has often met needs fewer repeats for that.
-      return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) / sightings };
+      return { run, directory, repeatFolders, repeats, goesFirst, rank, cost: costOf(chosen) / sightings };
     });
     return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
   };
@@ -300,7 +326,7 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   const ofDoubts = groups
     .flatMap(({ doubtfulRuns }) => [...groupBy(doubtfulRuns, ({ find }) => find).values()])
     .map((runs) => ({ subject: furthestOf(runs), runs, sightings: 1 }));
-  return [...openAmong(ofFinds), ...openAmong(ofDoubts)];
+  return [...openAmong(ofFinds, { areNew: true }), ...openAmong(ofDoubts, { areNew: false })];
 }
 
 /** The failed runs that get their turns of repeats together, because they seem to have one bug. */

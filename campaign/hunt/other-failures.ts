@@ -8,6 +8,7 @@ import { withoutProof, type SeenViolation } from "../batch/run-summary.js";
 import { reportsOf } from "../summary/crash-reports.js";
 import { decisiveFailureOf } from "../summary/origin.js";
 import type { Experiments, OtherFailure, Repeats } from "../record/repeats.js";
+import type { ConfirmedByExperiment } from "../repro/by-experiment.js";
 import type { Find } from "../repro/trials/find.js";
 import type { Attempt } from "../repro/trials/search.js";
 import { failureKeyOf, keyWithRequestsOf } from "../summary/failure-key.js";
@@ -37,6 +38,19 @@ export function otherFailuresIn(
   });
 }
 
+/** The runs that experiments have confirmed for a find, in the same form. */
+export function confirmingRunsIn(
+  find: Pick<Find, "folder">,
+  { ofFind, others }: ConfirmedByExperiment,
+): readonly OtherFailure[] {
+  return [ofFind ?? [], others].flat().map((run) => ({
+    folder: relative(find.folder, run.folder),
+    violations: [inBrief(run.violation)],
+    find: failureKeyOf({ violations: [run.violation] }),
+    ...(run === ofFind && { confirms_repeated_run: true }),
+  }));
+}
+
 function inBrief(violation: SeenViolation): SeenViolation {
   const { window, logLine, crashSite, experiment, timeNs = null } = violation;
   return {
@@ -56,12 +70,14 @@ export interface Turn {
   readonly others: readonly OtherFailure[];
 }
 
+const keyOfOther = (other: OtherFailure): string => other.violations[0]?.experiment?.title ?? keyWithRequestsOf(other);
+
 /** Adds what a turn has shown to what was known about a run of the search. */
 export function withTurn(earlier: Repeats | undefined, turn: Turn): Repeats {
   const [folder, ...deeper] = turn.repeatFolders;
   if (earlier === undefined || folder === undefined) {
     const others = [...(earlier?.other_failures ?? []), ...turn.others];
-    return { ...turn.experiments, other_failures: firstOfEach(others, keyWithRequestsOf) };
+    return { ...turn.experiments, other_failures: firstOfEach(others, keyOfOther) };
   }
 
   const updated = earlier.other_failures.map((other) =>

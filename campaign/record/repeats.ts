@@ -63,6 +63,8 @@ export interface OtherFailure {
   readonly violations: readonly SeenViolation[];
   /** The key of its symptom (../summary/failure-key.ts). */
   readonly find: string;
+  /** Set if an experiment of the repeat has provoked the very failure that it has looked for (../repro/by-experiment.ts). */
+  readonly confirms_repeated_run?: true | undefined;
   /** Present if the failure has become a find of its own, and has had a turn. */
   readonly repeats?: Repeats | undefined;
 }
@@ -74,6 +76,7 @@ export const repeatsSchema: v.GenericSchema<Repeats> = v.object({
       folder: text,
       violations: v.array(violationSchema),
       find: text,
+      confirms_repeated_run: v.optional(v.literal(true)),
       repeats: v.optional(v.lazy(() => repeatsSchema)),
     }),
   ),

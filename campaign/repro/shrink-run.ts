@@ -97,7 +97,7 @@ export interface ShrunkRun {
  * Throws UsageError if the run's folder cannot be written, or if the runs come to no verdict.
  */
 export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<ShrunkRun> {
-  const { executable, signal, cluster, room, cutOff, diskShare, knownBugs } = options;
+  const { executable, signal, room, cutOff, diskShare } = options;
   const folder = shrinkFolderOf(find);
   orUsageError(
     "the run's folder cannot be written",
@@ -118,16 +118,11 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   };
   keepBest();
 
-  const flags = {
-    results: join(folder, "runs"),
-    toxiproxy: cluster.toxiproxy,
-    "base-image": cluster.baseImage,
-    "known-bugs": knownBugs,
-  };
-  const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
+  const results = join(folder, "runs");
+  const args = argsOfRepeats(results, options);
   const repeater = new Repeater(search, {
     ...options,
-    run: withinDiskLimit(inProcesses(find, { executable, signal, args, room, cutOff }), flags.results, diskShare),
+    run: withinDiskLimit(inProcesses(find, { executable, signal, args, room, cutOff }), results, diskShare),
     onAttempt(attempt, number) {
       journal.append(attempt);
       keepBest();
@@ -138,6 +133,15 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   await repeater.shrink();
   const result = resultOf(search);
   return { ...result, confirmed: confirm(find, result), end: repeater.end, folder, planFile };
+}
+
+/** The options of `minos run` that a repeat gets beside its plan. */
+export function argsOfRepeats(
+  results: string,
+  { cluster, knownBugs }: Pick<ShrinkRunOptions, "cluster" | "knownBugs">,
+): readonly string[] {
+  const flags = { results, toxiproxy: cluster.toxiproxy, "base-image": cluster.baseImage, "known-bugs": knownBugs };
+  return Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
 }
 
 /** Keeps the runs in `resultsFolder` within the limit, also those of an earlier call and those that were dropped. */

@@ -34,9 +34,28 @@ export function groupIntoFinds<Run extends NumberedFailure>(failed: readonly Run
     for (const run of explained) unexplained.delete(run);
 
     const runs = [...alike.map(({ run }) => run), ...explained].toSorted((first, second) => first.run - second.run);
-    return subject === undefined ? [] : { subject: subject.run, runs, doubtfulRuns: [] };
+    return subject === undefined ? [] : { subject: subject.run, runs };
   });
-  return [...ofExperiments, ...groupFailures([...unexplained])];
+
+  const withDoubts = ofExperiments.map(({ subject, runs }) => {
+    const doubtfulRuns = [...unexplained].filter((run) => awaitsSameExperiments(run, subject));
+    for (const run of doubtfulRuns) unexplained.delete(run);
+    return { subject, runs: [...runs, ...doubtfulRuns], doubtfulRuns };
+  });
+  return [...withDoubts, ...groupFailures([...unexplained])];
+}
+
+/**
+ * Whether a run looks like a confirmed find, and has yet to get the experiments that have confirmed that. Only those can tell two
+ * such bugs apart, so the run is a doubtful one of the find until its turn.
+ */
+function awaitsSameExperiments(run: NumberedFailure, confirmed: NumberedFailure): boolean {
+  const failure = decisiveFailureOf(run);
+  const { experiment, fingerprint } = decisiveFailureOf(confirmed) ?? {};
+  if (failure === undefined || experiment === undefined || run.repeats !== undefined) return false;
+
+  const isAlike = failure.fingerprint === fingerprint && failure.known === undefined;
+  return isAlike && experimentKindOf(experiment.kind)?.confirmer?.suits(failure) === true;
 }
 
 /** The story of a run is about its first violation, so it fits neither part of a run that is divided. */
@@ -81,6 +100,6 @@ function explains(find: { violation: ConfirmedViolation; run: NumberedFailure },
   if (kind?.explains !== undefined) return kind.explains(find.violation, failure);
 
   const { repeatFolders = [] } = find.run;
-  const isOfSameRun = find.run.run === run.run && repeatFolders.length > 0;
+  const isOfSameRun = find.run.run === run.run && find.run.confirmsRepeatedRun === true;
   return isOfSameRun && repeatFolders.slice(0, -1).join() === (run.repeatFolders ?? []).join();
 }

@@ -28,6 +28,8 @@ export interface FailedRunOrRepeat extends FailedRun {
   readonly directory?: unknown;
   /** Present for a repeat: its folder within that of the search's run. A repeat of a repeat has one more, and so on. */
   readonly repeatFolders?: readonly string[] | undefined;
+  /** Set if it is a repeat whose experiment has provoked the failure of the run that it has repeated. */
+  readonly confirmsRepeatedRun?: true | undefined;
   /** Present if this is one of the finds that the run has confirmed by itself: which of them, from 1 (experiment-finds.ts). */
   readonly findNumber?: number | undefined;
   /** Set if this is what such a run has had besides. */
@@ -82,6 +84,7 @@ function fieldsOfRepeat(other: OtherFailure, directory: string) {
     notes: [],
     reached: undefined,
     sizes: undefined,
+    confirmsRepeatedRun: other.confirms_repeated_run,
     repeats,
   };
 }

@@ -2,8 +2,8 @@
 // campaign/ has the search, and ../shrink-text.ts formats its results.
 import { join } from "node:path";
 import type { Command } from "commander";
-import { readFind, readRepro, SetupWarnings, shrinkRun } from "../../campaign/index.js";
-import { plural } from "../../common/index.js";
+import { confirmByExperiment, readFind, readRepro, SetupWarnings, shrinkRun } from "../../campaign/index.js";
+import { fromHere, plural } from "../../common/index.js";
 import { assertNoCode } from "../../plan/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
@@ -12,7 +12,7 @@ import { labelled } from "../labelled.js";
 import { allowCodeOption, durationOption } from "../options.js";
 import { showRepeats } from "../repeat-text.js";
 import { addClusterOptions, clusterSettingsFrom, joinRepeated, type RunFlags } from "../run-options.js";
-import { openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
+import { experimentDocument, experimentLines, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
 import type { Terminal } from "../terminal.js";
 
 interface ShrinkFlags extends Pick<RunFlags, "allowCode" | "toxiproxy" | "baseImage"> {
@@ -57,9 +57,25 @@ async function performShrink(path: string, flags: ShrinkFlags, terminal: Termina
   const onResume = (runs: number): void => terminal.err(labelled("goes on", `after ${plural(runs, "earlier run")}`));
   const options = { budgetMs: flags.budget, executable: process.argv[1], cluster, onResume };
   const warnings = new SetupWarnings();
+  const onExperiments = (task: string): void => terminal.err(labelled("tries", `to ${task}`));
+
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
-    showRepeats(terminal, (observer) => warnings.gather(() => shrinkRun(find, { ...options, ...observer, signal }))),
+    warnings.gather(async () => {
+      const inTime = AbortSignal.any([signal, AbortSignal.timeout(flags.budget)]);
+      const { ofFind, others } = await confirmByExperiment(find, { ...options, signal: inTime, onExperiments });
+      if (ofFind !== null) return { ofFind, others };
+
+      for (const other of others) terminal.err(labelled("also found", fromHere(other.folder)));
+      return showRepeats(terminal, (observer) => shrinkRun(find, { ...options, ...observer, signal }));
+    }),
   );
+
+  if ("ofFind" in shrunk) {
+    const confirmed = { ...experimentDocument(find, shrunk.ofFind, shrunk.others), setup_warnings: warnings.list() };
+    for (const line of experimentLines(confirmed)) terminal.out(line);
+    terminal.document(confirmed);
+    return exitCodes.valid;
+  }
 
   const document = { ...shrinkDocument(find, shrunk), setup_warnings: warnings.list() };
   for (const line of shrinkLines(document, warnings.list())) terminal.out(line);

@@ -83,7 +83,7 @@ export function draftExperiment(
     ...formatFields,
     kind: name,
     title,
-    took_ms: usualRunMs,
+    took_ms: kindToRepeat(name).usualRunMs ?? usualRunMs,
     classes: [find.class],
     ...(site !== undefined && { site }),
     ...(park === true && { parked: true }),

@@ -4,6 +4,7 @@
 // is of the kind `performance`. A find that its run has confirmed by an experiment gets the kind of that. Otherwise the
 // mode of the run chooses the kind.
 import { basename, relative } from "node:path";
+import { confirmedAmong } from "../../../checker/index.js";
 import { processFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import {
@@ -18,7 +19,9 @@ import {
   withRelativePaths,
 } from "../../../plan/index.js";
 import type { Row } from "../../results/results.js";
+import { confirmByExperiment, confirmerOf, runConfirmedBy } from "../by-experiment.js";
 import { noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
+import { readFind } from "../trials/find.js";
 import { repeatsFolderIn } from "../trials/journal.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { chosenFinds, draftExperiment, freeNameFor, whyNotAdded, type ConfirmedFind } from "./add-experiments.js";
@@ -79,7 +82,8 @@ const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9
  * Adds a regression for each find of a run. Of several finds, it leaves out those that cannot get one or have one already, and
  * says so in `leftOut`. Throws UsageError if nothing is added.
  */
-export async function addRegressions(input: AddInput) {
+export async function addRegressions(given: AddInput) {
+  const input = { ...given, ...(await runToKeep(given)) };
   const repro = readRepro(input.from);
   const finds = input.measure === undefined ? chosenFinds(repro, input.numbers) : [];
   if (finds.length <= 1) return { added: [await addRegression(input)], leftOut: [] };
@@ -98,6 +102,27 @@ export async function addRegressions(input: AddInput) {
   }
   if (added.length === 0) throw new UsageError(`no find of ${input.from} was added`, leftOut.join("\n"));
   return { added, leftOut };
+}
+
+/**
+ * An ordinary run that experiments can confirm is kept as the run of those. But a parked bug must be recognised in ordinary runs, and
+ * a known-bad build is measured anew, so both need the ordinary run itself.
+ */
+async function runToKeep(input: AddInput): Promise<Pick<AddInput, "from" | "numbers">> {
+  const { from, park, measure, knownBad, budgetMs = defaultBudgetMs } = input;
+  const repeated = park === true ? runConfirmedBy(from) : null;
+  if (repeated !== null) return { from: repeated, numbers: undefined };
+
+  const repro = readRepro(from);
+  const isOrdinary = confirmedAmong(repro.violations).length === 0 && confirmerOf(repro.violations?.[0]) !== undefined;
+  if (!isOrdinary || park === true || (measure ?? knownBad) !== undefined || isVirtualBackend(repro.plan.on))
+    return { from };
+  if (input.allowCode !== true) assertNoCode(repro.plan, from);
+
+  const signal = AbortSignal.any([input.signal, AbortSignal.timeout(budgetMs)]);
+  const onExperiments = (task: string) => input.onProgress?.(`trying to ${task}`);
+  const { ofFind } = await confirmByExperiment(await readFind(repro), { ...input, cluster: {}, signal, onExperiments });
+  return { from: ofFind?.folder ?? from };
 }
 
 /** Adds a regression. Throws UsageError if it would not detect its bug. */

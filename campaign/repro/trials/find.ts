@@ -52,6 +52,8 @@ export interface Find {
   /** Which violations count as the same failure. */
   readonly signature: Signature;
   readonly symptom: Symptom;
+  /** The first violation of the recorded run that is this failure. */
+  readonly violation?: Violation | undefined;
   /** The faults that began before the violation, in their order. Each has the numbers of its trial and its sequence. */
   readonly injected: readonly InjectedFault[];
   /** When the violation showed, in milliseconds since the run began. Infinity if it has no such time. */
@@ -124,6 +126,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     summary,
     signature,
     symptom: symptomOf(matching[0] ?? { class: "violation" }),
+    violation: matching[0],
     injected: injected.map((fault) => aimedAtSuspects(fault, window)),
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
