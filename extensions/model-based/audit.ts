@@ -10,6 +10,7 @@
 import type { NodeName } from "../../cluster/index.js";
 import { canonical } from "../../history/index.js";
 import { awaitProgress, type Debt } from "../../run/index.js";
+import type { CalmPeriod } from "./calm-period.js";
 import { auditRequests, operationsOfKind } from "./draws.js";
 import type { JournalEntry } from "./events.js";
 import type { ObjectRequest, Problem } from "./model.js";
@@ -18,7 +19,6 @@ import { calling, operationOf } from "./step.js";
 import { countIn } from "./tally.js";
 import type { TrackedObject } from "./tracked-object.js";
 import { patienceMs, pausesMs, problemOfSilence, untilAnswered, untilNodeAnswers } from "./until-answered.js";
-import type { CalmPeriod } from "./until-answered.js";
 
 /** What has kept an audit from being complete. */
 export interface Gap {
@@ -58,7 +58,7 @@ async function auditOnce(object: TrackedObject, period: CalmPeriod): Promise<Gap
   if (!object.isOver) await sendWrites(object, period);
   if (whyEnded() !== null) return whyEnded();
 
-  const behind = await awaitReplicas(object, period, { boundMs: patienceMs, maxBounds: 1 });
+  const behind = await untilReplicasAgree(object, period);
   if (whyEnded() !== null) return whyEnded();
 
   object.settle();
@@ -127,6 +127,10 @@ interface OpenReplica extends Debt {
   /** Whether the answer has stayed the same for the whole bound of the wait. */
   readonly standsStill?: boolean;
 }
+
+/** Gives the replicas a moment to agree with the model. Returns the nodes whose replicas have not. */
+export const untilReplicasAgree = (object: TrackedObject, period: CalmPeriod): Promise<readonly OpenReplica[]> =>
+  awaitReplicas(object, period, { boundMs: patienceMs, maxBounds: 1 });
 
 /** Repeats the replica reads until each node has given a right answer to each. Returns the nodes that have not. */
 async function awaitReplicas(

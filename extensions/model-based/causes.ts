@@ -19,3 +19,14 @@ export const notAudited = defineCause("objects-not-audited", {
   advice: "check that the client answers each read of the model, and that the model does not excuse every answer",
   isMistakeInDescription: true,
 });
+
+export const notReplayed = defineCause("program-not-judged", {
+  owner: "setup",
+  code: "vacuous",
+  meaning:
+    "The run was to repeat a small program on fresh objects of a model. But a call got no answer that the model relies on, or a " +
+    "fault did not take effect.",
+  advice:
+    "if the client or the model has changed on purpose, change the steps of the program too (docs/object-models.md#small-programs)",
+  isMistakeInDescription: true,
+});

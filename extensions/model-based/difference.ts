@@ -5,9 +5,9 @@ import { canonical, fieldOf, isSameJson, redacted } from "../../history/index.js
 const maxShownLength = 160;
 
 /** The JSON text of a value, without the end of a long one. Secrets are masked first, because a cut could hide one. */
-export function shown(value: JsonValue | undefined): string {
+export function shown(value: JsonValue | undefined, maxLength = maxShownLength): string {
   const text = value === undefined ? "nothing" : redacted(JSON.stringify(value));
-  return text.length <= maxShownLength ? text : `${text.slice(0, maxShownLength)}…`;
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength)}…`;
 }
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
@@ -27,8 +27,21 @@ function itemsOnlyIn(items: readonly JsonValue[], others: readonly JsonValue[]):
   return left;
 }
 
-/** One clause for each place at which the values differ. `path` has the names of the fields that lead to them. */
-function differences(seen: JsonValue | undefined, expected: JsonValue | undefined, path: readonly string[]): string[] {
+/** An answer can lack something, have too much, or have something else. */
+export const differenceKinds = ["lacking", "extra", "other"] as const;
+export type DifferenceKind = (typeof differenceKinds)[number];
+
+interface Difference {
+  readonly kind: DifferenceKind;
+  readonly clause: string;
+}
+
+/** Each place at which the values differ. `path` has the names of the fields that lead to them. */
+function differences(
+  seen: JsonValue | undefined,
+  expected: JsonValue | undefined,
+  path: readonly string[],
+): readonly Difference[] {
   if (isSameJson(seen, expected)) return [];
 
   if (isRecord(seen) && isRecord(expected)) {
@@ -37,24 +50,39 @@ function differences(seen: JsonValue | undefined, expected: JsonValue | undefine
   }
 
   const subject = path.length === 0 ? "the answer" : `\`${path.join(".")}\``;
-  const clauses: string[] = [];
+  const ofItems: Difference[] = [];
   if (isList(seen) && isList(expected)) {
     const lacking = itemsOnlyIn(expected, seen);
     const extra = itemsOnlyIn(seen, expected);
-    if (lacking.length > 0) clauses.push(`${subject} lacks ${shown(lacking)}`);
-    if (extra.length > 0) clauses.push(`${subject} should not have ${shown(extra)}`);
+    if (lacking.length > 0) ofItems.push({ kind: "lacking", clause: `${subject} lacks ${shown(lacking)}` });
+    if (extra.length > 0) ofItems.push({ kind: "extra", clause: `${subject} should not have ${shown(extra)}` });
   }
-  return clauses.length > 0 ? clauses : [`${subject} is ${shown(seen)} instead of ${shown(expected)}`];
+  if (ofItems.length > 0) return ofItems;
+
+  const clause = `${subject} is ${shown(seen)} instead of ${shown(expected)}`;
+  if (seen === undefined) return [{ kind: "lacking", clause }];
+  return [{ kind: expected === undefined ? "extra" : "other", clause }];
+}
+
+/** The differences from the nearest of the expected answers. Undefined if none is expected. */
+function nearestDifferences(seen: JsonValue, expected: readonly JsonValue[]): readonly Difference[] | undefined {
+  const lengthOf = (found: readonly Difference[]): number => found.map(({ clause }) => clause).join().length;
+  const candidates = expected.map((output) => differences(seen, output, []));
+  return candidates.toSorted((first, second) => lengthOf(first) - lengthOf(second))[0];
+}
+
+export function kindsOfDifference(seen: JsonValue, expected: readonly JsonValue[]): readonly DifferenceKind[] {
+  const kinds = nearestDifferences(seen, expected)?.map(({ kind }) => kind) ?? ["other"];
+  return differenceKinds.filter((kind) => kinds.includes(kind));
 }
 
 const maxClauses = 4;
 
 /** How the answer differs from the nearest of the expected ones, as in "`count` is 3 instead of 2". */
 export function describeDifference(seen: JsonValue, expected: readonly JsonValue[]): string {
-  const candidates = expected.map((output) => differences(seen, output, []));
-  const [nearest] = candidates.toSorted((first, second) => first.join().length - second.join().length);
-  if (nearest === undefined) return `the answer is ${shown(seen)}, which no state of the object allows`;
+  const clauses = nearestDifferences(seen, expected)?.map(({ clause }) => clause);
+  if (clauses === undefined) return `the answer is ${shown(seen)}, which no state of the object allows`;
 
-  const rest = nearest.length > maxClauses ? ", among other differences" : "";
-  return `${nearest.slice(0, maxClauses).join(", and ")}${rest}`;
+  const rest = clauses.length > maxClauses ? ", among other differences" : "";
+  return `${clauses.slice(0, maxClauses).join(", and ")}${rest}`;
 }

@@ -3,8 +3,10 @@
 // If all operations were always equally likely, they would undo each other: a purge would come before a stream has grown.
 // So the weights themselves are drawn, and some operations nearly rest for a while. That is swarm testing (Groce and
 // others, ISSTA 2012).
-import type { Random } from "../../common/index.js";
-import type { ModelOperation, ObjectModel, ObjectRequest } from "./model.js";
+import type { JsonValue } from "../../cluster/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import type { Draw } from "./events.js";
+import type { DrawContext, ModelOperation, ObjectModel, ObjectRequest } from "./model.js";
 import { calling, frozenJson } from "./step.js";
 import type { TrackedObject } from "./tracked-object.js";
 
@@ -25,10 +27,26 @@ export function drawWeights(model: ObjectModel, random: Random): Weights {
     .filter(([, weight]) => weight > 0);
 }
 
-function drawInput(object: TrackedObject, [name, operation]: NamedOperation): ObjectRequest | null {
+const contextOf = (object: TrackedObject, { seed, unique }: Draw): DrawContext => ({
+  random: createRandom(seed),
+  unique,
+  ...object.view(),
+});
+
+function requestOf(object: TrackedObject, name: string, input: JsonValue, draw: Draw): ObjectRequest {
+  const request = { function: name, input: frozenJson(input) };
+  object.draws.set(request, draw);
+  return request;
+}
+
+function drawInput(
+  object: TrackedObject,
+  [name, operation]: NamedOperation,
+  draw = object.nextDraw(),
+): ObjectRequest | null {
   return calling(`\`draw\` of ${name}`, () => {
-    const input = operation.draw === undefined ? null : operation.draw(object.nextDraw());
-    return input === undefined ? null : { function: name, input: frozenJson(input) };
+    const input = operation.draw === undefined ? null : operation.draw(contextOf(object, draw));
+    return input === undefined ? null : requestOf(object, name, input, draw);
   });
 }
 
@@ -54,16 +72,26 @@ export function drawProbe(object: TrackedObject): ObjectRequest | null {
 }
 
 /** The requests that an audit makes of one operation. */
-export function auditRequests(object: TrackedObject, named: NamedOperation): readonly ObjectRequest[] {
+export function auditRequests(
+  object: TrackedObject,
+  named: NamedOperation,
+  draw = object.nextDraw(),
+): readonly ObjectRequest[] {
   const [name, operation] = named;
   if (operation.audit === undefined) {
-    const request = operation.kind === "write" ? null : drawInput(object, named);
+    const request = operation.kind === "write" ? null : drawInput(object, named, draw);
     return request === null ? [] : [request];
   }
 
   return calling(`\`audit\` of ${name}`, () => {
-    const inputs = operation.audit?.(object.nextDraw());
+    const inputs = operation.audit?.(contextOf(object, draw));
     if (!Array.isArray(inputs)) throw new Error("it must return a list of inputs");
-    return inputs.map((input: ObjectRequest["input"]) => ({ function: name, input: frozenJson(input) }));
+    return inputs.map((input: JsonValue, index) => requestOf(object, name, input, { ...draw, audit_index: index }));
   });
+}
+
+/** What an earlier draw gives in the present state of this object. Returns null if the operation does not suit it. */
+export function drawAgain(object: TrackedObject, named: NamedOperation, draw: Draw): ObjectRequest | null {
+  if (draw.audit_index === undefined) return drawInput(object, named, draw);
+  return auditRequests(object, named, draw)[draw.audit_index] ?? null;
 }

@@ -4,6 +4,15 @@ import { defineEvent, isInteger, isPresent, isString, listOf, object, oneOf } fr
 import { isTrue, optional, outcomes, type Outcome, type TimeNs } from "../../history/index.js";
 import { problemKinds, type ObjectRequest, type Problem } from "./model.js";
 
+/** What decides a drawn input besides the object's state. With it, the input can be drawn again for another object. */
+export interface Draw {
+  /** The seed of the draw's random numbers. */
+  readonly seed: number;
+  readonly unique: number;
+  /** Present if an audit has asked for the input: its index in the list of those. */
+  readonly audit_index?: number;
+}
+
 /** One operation on an object, with its end. */
 export interface JournalEntry extends ObjectRequest {
   /** When the operation was called. */
@@ -13,6 +22,8 @@ export interface JournalEntry extends ObjectRequest {
   readonly outcome: Outcome | "unreliable";
   /** The answer, or else the error. */
   readonly seen: JsonValue;
+  /** An older history lacks the draws. */
+  readonly draw?: Draw;
 }
 
 export interface ObjectProblem extends Problem {
@@ -52,7 +63,12 @@ export const objectProblem = defineEvent<ObjectProblem>({
     writes: optional(listOf(isString)),
     undone_writes: optional(isInteger),
     journal: listOf(
-      object<JournalEntry>({ ...ofOperation, time_ns: isInteger, outcome: oneOf([...outcomes, "unreliable"]) }),
+      object<JournalEntry>({
+        ...ofOperation,
+        time_ns: isInteger,
+        outcome: oneOf([...outcomes, "unreliable"]),
+        draw: optional(object<Draw>({ seed: isInteger, unique: isInteger, audit_index: optional(isInteger) })),
+      }),
     ),
   }),
   mark: () => "none",
@@ -62,5 +78,18 @@ export const objectProblem = defineEvent<ObjectProblem>({
 export const operationsJudged = defineEvent<readonly string[]>({
   what: "object-operations-judged",
   detail: listOf(isString),
+  mark: () => "none",
+});
+
+/** What shrinking has left of the calls of a wrong object. `suspect` is the index of that object in the plan of the run. */
+export interface ShrunkProgram {
+  readonly suspect: number;
+  /** `small-programs/steps.ts` has their form. */
+  readonly steps: readonly unknown[];
+}
+
+export const programShrunk = defineEvent<ShrunkProgram>({
+  what: "object-program-shrunk",
+  detail: object<ShrunkProgram>({ suspect: isInteger, steps: listOf(isPresent) }),
   mark: () => "none",
 });

@@ -344,7 +344,8 @@ describe("an excuse", () => {
     await run.trial();
 
     const [, second] = run.events.filter((event) => event.type === "runner" && event.what === "trial-begin");
-    expect(run.excuses()).toMatchObject([{ why: "a kill may lose data", keys: ["list-0"], from_ns: second?.time }]);
+    const ofFirstObject = run.excuses().filter(({ keys }) => keys?.includes("list-0"));
+    expect(ofFirstObject).toMatchObject([{ why: "a kill may lose data", keys: ["list-0"], from_ns: second?.time }]);
   });
 
   test("is not recorded for a limitation that the model declares", async () => {

@@ -8,6 +8,7 @@ import type { TimeForChecks } from "../../nemesis/index.js";
 import { boundOf, signalOfWait } from "../../run/index.js";
 import type { Check, CheckContext, CheckOutcome, FinalReads, LoadContext } from "../../run/index.js";
 import type { Observer, RunContext } from "../../run/index.js";
+import { calmPeriodOf, type CalmPeriod } from "./calm-period.js";
 import { notAudited } from "./causes.js";
 import { modelChecker, notSimulatedChecker } from "./checker.js";
 import { WriterClients } from "./clients.js";
@@ -15,21 +16,21 @@ import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js
 import { FaultsSeen } from "./faults-seen.js";
 import type { ObjectModel } from "./model.js";
 import { maxOperations, Program, type AuditResult } from "./program.js";
+import { observeReplays } from "./small-programs/observer.js";
 import { modelsOf, withOnlyWrites } from "./system.js";
 import { ModelTally } from "./tally.js";
-import type { CalmPeriod } from "./until-answered.js";
 import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./violations.js";
 
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
 const idleEveryMs = 1_000;
-/** An incomplete audit is repeated for this many election timeouts. */
-const electionsForAudit = 4;
 
 export function observe(run: RunContext): Observer | null {
   const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
   const narrowed = withOnlyWrites(models, run.test.plan.model_writes);
-  if (models.length === 0) return null;
+  const ofReplays = observeReplays(run, models);
+  if (ofReplays !== null || models.length === 0) return ofReplays;
+
   return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(narrowed, run);
 }
 
@@ -134,7 +135,7 @@ class ModelObserver implements Observer {
   async prolongFinalReads({ history, interrupted }: FinalReads): Promise<void> {
     // A run that has already waited a bound in vain, or has found a violation, does not wait another one.
     const hasFailed = this.run.recording.endedByViolation || runnerEvents(history.others, "not-settled").length > 0;
-    const period = this.#calmPeriod(interrupted);
+    const period = calmPeriodOf(this.run, this.#checks, interrupted);
 
     // No later audit can make up for this one, so it is repeated for the whole bound.
     const boundMs = hasFailed ? null : period.boundMs;
@@ -163,7 +164,7 @@ class ModelObserver implements Observer {
   }
 
   async #afterTrial(time: TimeForChecks, context: CheckContext): Promise<CheckOutcome> {
-    const period = this.#calmPeriod(signalOfWait(time, context));
+    const period = calmPeriodOf(this.run, context, signalOfWait(time, context));
     const mayRepeat = time.hasDeadline !== true && !this.#wasAuditIncomplete;
     const audits = await this.#auditAll(mayRepeat ? period : { ...period, repeatAuditsForMs: 0 });
     this.#wasAuditIncomplete = audits.some(({ gap, isOver }) => gap !== null && !isOver);
@@ -183,29 +184,6 @@ class ModelObserver implements Observer {
   async #auditAll(period: CalmPeriod, options = { isLast: false }): Promise<readonly AuditResult[]> {
     if (period.nodes.length > 0) return Promise.all(this.#programs.map((program) => program.audit(period, options)));
     return this.#programs.map(() => ({ gap: { because: "no intact node was left" }, isOver: false }));
-  }
-
-  #calmPeriod(signal: AbortSignal): CalmPeriod {
-    const { test, cluster, runtime } = this.run;
-    const { servers, clientsRoute, onlyLeaderServes } = this.#serving;
-    const { aftermath, watch } = this.#checks ?? {};
-
-    // An object may depend on a node that is down or damaged, so it owes its answers only while all members are fit.
-    const members = watch?.groups().flatMap((group) => group.members) ?? [];
-    const fitMembers = aftermath?.groupsThatMustCatchUp().flatMap((group) => group.members) ?? [];
-    const mustHaveRecovered = test.system.guaranteesRecovery !== false && fitMembers.length === members.length;
-
-    const fitServers = () => aftermath?.serversThatMustServe(servers, cluster.nodes) ?? servers;
-    return {
-      nodes: fitServers(),
-      mustStillServe: (node) => fitServers().includes(node),
-      eachNodeServes: !onlyLeaderServes && !clientsRoute,
-      boundMs: mustHaveRecovered ? test.plan.recovery_bound_ms : null,
-      repeatAuditsForMs: mustHaveRecovered ? electionsForAudit * test.system.timing.electionTimeoutMs : 0,
-      // The clock of the checks stands still while the cluster is frozen.
-      clock: this.#checks?.runtime ?? runtime,
-      signal,
-    };
   }
 
   #reachableNodes(): readonly NodeName[] {

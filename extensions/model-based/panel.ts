@@ -33,7 +33,7 @@ export const panel: Panel = {
     if (problem === undefined) return null;
 
     const { object, seen, expected, journal } = problem;
-    const comparison = [`Seen: ${shown(seen)}`, `Expected: ${expected.map(shown).join(" or ")}`];
+    const comparison = [`Seen: ${shown(seen)}`, `Expected: ${expected.map((output) => shown(output)).join(" or ")}`];
     const paragraphs = [
       sentenceOf(problem),
       ...(expected.length > 0 ? comparison : []),

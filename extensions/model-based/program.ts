@@ -8,10 +8,11 @@
 import type { NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { audit, type Gap } from "./audit.js";
+import type { CalmPeriod } from "./calm-period.js";
 import { drawProbe, drawRequest, drawWeights, type Weights } from "./draws.js";
 import { TooManyStates } from "./possible-states.js";
 import { TrackedObject, type ObjectSite } from "./tracked-object.js";
-import { isAnswered, untilAnswered, type CalmPeriod } from "./until-answered.js";
+import { isAnswered, untilAnswered } from "./until-answered.js";
 
 export interface ProgramSite extends ObjectSite {
   /** Returns a key that no object of the run has had. */

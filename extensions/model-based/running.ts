@@ -3,5 +3,6 @@ import type { Extension } from "../../library/extension.js";
 import { reached } from "./looks.js";
 import { observe } from "./observer.js";
 import { panel } from "./panel.js";
+import { experiments } from "./small-programs/experiments.js";
 
-export const running = { observe, reached, panels: [panel] } satisfies Partial<Extension>;
+export const running = { observe, reached, experiments, panels: [panel] } satisfies Partial<Extension>;

@@ -4,9 +4,9 @@
 import type { ClientReply, ClientRequest, JsonValue, NodeName } from "../../cluster/index.js";
 import { orElse, type Random } from "../../common/index.js";
 import { isSameJson, type TimeNs } from "../../history/index.js";
-import type { JournalEntry, ObjectProblem } from "./events.js";
+import type { Draw, JournalEntry, ObjectProblem } from "./events.js";
 import type { Disturbance, FaultsSeen } from "./faults-seen.js";
-import type { DrawContext, ObjectModel, ObjectRequest, ObjectView, Problem } from "./model.js";
+import type { ObjectModel, ObjectRequest, ObjectView, Problem } from "./model.js";
 import { PossibleStates, type Answer } from "./possible-states.js";
 import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
 import { countIn, lateWrite, type ModelTally } from "./tally.js";
@@ -31,6 +31,8 @@ const maxStored = { operations: 2_000, answers: 8 };
 export class TrackedObject {
   readonly possible: PossibleStates;
   readonly journal: JournalEntry[] = [];
+  /** How each drawn request came about. */
+  readonly draws = new WeakMap<ObjectRequest, Draw>();
   /** Why the object takes no further operation, or null while it does. */
   whyOver: string | null = null;
   /** Whether the object is over without having contradicted its model. */
@@ -73,9 +75,9 @@ export class TrackedObject {
     };
   }
 
-  nextDraw(): DrawContext {
+  nextDraw(): Draw {
     this.#drawCount += 1;
-    return { random: this.site.random, unique: this.#drawCount, ...this.view() };
+    return { seed: this.site.random.uint32(), unique: this.#drawCount };
   }
 
   /** Notes the faults that are on now. */
@@ -114,7 +116,8 @@ export class TrackedObject {
   /** Sends an operation, and leaves its answer to the caller. */
   async send(request: ObjectRequest, node: NodeName): Promise<JournalEntry> {
     const { model, tally, nowNs, invoke } = this.site;
-    const call = { time_ns: nowNs(), node, ...request };
+    const draw = this.draws.get(request);
+    const call = { time_ns: nowNs(), node, ...request, ...(draw !== undefined && { draw }) };
 
     tally.sent.add(request.function);
     const { outcome, output, error } = await invoke(node, { key: this.key, ...request });

@@ -2,29 +2,13 @@
 // it is answered or the recovery bound has passed.
 import type { NodeName } from "../../cluster/index.js";
 import { brokenContractIn, lackedProcess } from "../../history/index.js";
-import { awaitProgress, condition, type WaitClock } from "../../run/index.js";
+import { awaitProgress, condition } from "../../run/index.js";
+import type { CalmPeriod } from "./calm-period.js";
 import { drawProbe } from "./draws.js";
 import type { JournalEntry, ObjectProblem } from "./events.js";
 import type { ObjectRequest, Problem } from "./model.js";
 import { operationOf } from "./step.js";
 import type { TrackedObject } from "./tracked-object.js";
-
-/** The time after a trial, or after the final heal. */
-export interface CalmPeriod {
-  /** The servers that must answer now. There is at least one. */
-  readonly nodes: readonly NodeName[];
-  /** Whether one of them still must. The statuses may show only later that the trial has removed it from its group. */
-  readonly mustStillServe: (node: NodeName) => boolean;
-  /** Whether each of them serves reads, and not only the leader. */
-  readonly eachNodeServes: boolean;
-  /** The recovery bound, or null if the system need not have recovered. */
-  readonly boundMs: number | null;
-  /** For how long an incomplete audit is repeated. */
-  readonly repeatAuditsForMs: number;
-  readonly clock: WaitClock;
-  /** Aborts when the period is over. */
-  readonly signal: AbortSignal;
-}
 
 /** How long Minos waits for something that the system has not promised. */
 export const patienceMs = 3_000;

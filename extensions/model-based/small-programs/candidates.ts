@@ -1,0 +1,143 @@
+// The programs that shrinking tries. A try costs little beside the others of its wave, but each wave may cost a restart. So
+// there are many bold candidates, and not the one cautious step at a time of delta debugging.
+import type { Random } from "../../../common/index.js";
+import { faultsIn, isCall, isFault, nameOf, restartFamilies } from "./steps.js";
+import type { Call, PlacedFault, Step, Suspect } from "./steps.js";
+
+/** The calls with the faults at their places: once without the calls that may have had no effect, and once with them. */
+export function firstTriesOf(suspect: Suspect, faults: readonly PlacedFault[]): readonly (readonly Step[])[] {
+  return [suspect.unanswered, []].map((leftOut) => withFaults(suspect.calls, faults, leftOut));
+}
+
+function withFaults(
+  calls: readonly Call[],
+  faults: readonly PlacedFault[],
+  leftOut: readonly number[],
+): readonly Step[] {
+  return calls.flatMap((call, index) => {
+    const latest = faults.findLast(({ calls_before: before }) => before <= index);
+    const isDuringFault = latest !== undefined && index < latest.calls_before + latest.calls_during;
+    const beginning = faults.filter(({ calls_before: before }) => before === index).map(({ fault }) => ({ fault }));
+    if (leftOut.includes(index)) return beginning;
+
+    return [...beginning, isDuringFault ? { ...call, during_fault: true as const } : call];
+  });
+}
+
+/** Up to this length, each single step is left out in turn. A program that stays longer is not small. */
+export const maxSmallLength = 32;
+/** Up to this length, each pair is left out too, because two calls may undo each other. */
+const maxLengthForPairs = 12;
+const maxChunks = 16;
+/** A random part keeps each call with one of these chances. */
+const chancesOfRandomParts = [0.4, 0.5, 0.6, 0.7, 0.8];
+const randomPartsPerChance = 4;
+
+type Keeps = (step: Step, index: number) => boolean;
+
+/** The ways to leave steps out. */
+function* removalsFrom(steps: readonly Step[], isWrite: (call: Call) => boolean, random: Random): Generator<Keeps> {
+  const { length } = steps;
+  const isRead = (step: Step): boolean => isCall(step) && !isWrite(step);
+
+  yield (step) => !isRead(step);
+  for (const name of new Set(steps.map(nameOf))) yield (step) => nameOf(step) !== name;
+
+  // The latest calls matter most, but they may need an early one, such as the creation of the object.
+  for (let from = length - 2; from > 0; from -= length - from) {
+    const lastIndexes = new Map(steps.slice(0, from).map((step, index) => [nameOf(step), index]));
+    const tailFrom = from;
+    yield (_, index) => index >= tailFrom;
+    yield (step, index) => (index >= tailFrom || lastIndexes.get(nameOf(step)) === index) && !isRead(step);
+  }
+
+  const minSize = length <= maxSmallLength ? 1 : length / maxChunks;
+  for (let size = 2 ** Math.floor(Math.log2(length / 2)); size >= minSize; size /= 2) {
+    for (let chunk = 0; chunk * size < length; chunk += 1) {
+      const chunkSize = size;
+      yield (_, index) => Math.floor(index / chunkSize) !== chunk;
+    }
+  }
+
+  if (length <= maxLengthForPairs) {
+    for (const first of steps.keys())
+      for (let second = 0; second < first; second += 1) yield (_, index) => index !== first && index !== second;
+    return;
+  }
+
+  // A name that comes only once has survived the removal of all its steps, unless that is yet to be tried.
+  const counts = Map.groupBy(steps, nameOf);
+  const isAlone = (step: Step): boolean => counts.get(nameOf(step))?.length === 1;
+  for (const chance of chancesOfRandomParts)
+    for (let count = 0; count < randomPartsPerChance; count += 1)
+      yield (step) => !isRead(step) && (isAlone(step) || random.chance(chance));
+}
+
+/** The chosen steps, and the last one. A call is during a fault only as long as that fault is there. */
+export function only(steps: readonly Step[], keeps: Keeps): readonly Step[] {
+  let isFaultKept = false;
+
+  return steps.flatMap((step, index) => {
+    const isKept = index === steps.length - 1 || keeps(step, index);
+    if (isFault(step)) isFaultKept = isKept;
+    if (!isKept) return [];
+    return isFault(step) || isFaultKept ? step : afterFault(step);
+  });
+}
+
+function afterFault({ during_fault: _isDuringFault, ...call }: Call): Call {
+  return call;
+}
+
+const isDuringFault = (step: Step): boolean => isCall(step) && step.during_fault === true;
+
+/** The parts of a program. */
+export function partsOf(steps: readonly Step[], isWrite: (call: Call) => boolean, random: Random) {
+  return Array.from(removalsFrom(steps, isWrite, random), (keeps) => only(steps, keeps));
+}
+
+/**
+ * The same steps in other orders, or without the overlap of a fault. One bug should always end in the same program, whichever order
+ * its calls had by chance.
+ */
+export function rearrangementsOf(steps: readonly Step[]): readonly (readonly Step[])[] {
+  if (steps.some(isDuringFault)) return [steps.map((step) => (isCall(step) ? afterFault(step) : step))];
+  if (steps.length > maxLengthForPairs) return [];
+
+  return steps
+    .slice(0, -1)
+    .flatMap((step, from) => Array.from({ length: from }, (_, to) => steps.toSpliced(from, 1).toSpliced(to, 0, step)));
+}
+
+/** The same calls with a plain restart in place of each fault, so that one bug has one program, whichever fault has shown it. */
+export const withPlainRestarts = (steps: readonly Step[]): readonly Step[] =>
+  steps.map((step) => (isFault(step) ? { fault: restartFamilies.kill } : afterFault(step)));
+
+/** The same choices with the unique values 1, 2, 3 and so on, which are easier to read. */
+export function renumbered(steps: readonly Step[]): readonly Step[] {
+  const calls: readonly Step[] = steps.filter(isCall);
+  return steps.map((step) =>
+    isCall(step) && step.draw !== undefined
+      ? { ...step, draw: { ...step.draw, unique: calls.indexOf(step) + 1 } }
+      : step,
+  );
+}
+
+/** Faults come before all functions in this order, so shrinking moves a fault to the front if its place does not matter. */
+const namesOf = (steps: readonly Step[]): string =>
+  steps.map((step) => (isFault(step) ? "" : step.function)).join("\0");
+
+const otherFaultCountOf = (steps: readonly Step[]): number =>
+  faultsIn(steps).filter((family) => family !== restartFamilies.kill).length;
+
+/** Negative if the first program is the simpler one. */
+export function compare(first: readonly Step[], second: readonly Step[]): number {
+  const names = [namesOf(first), namesOf(second)] as const;
+  return (
+    first.length - second.length ||
+    faultsIn(first).length - faultsIn(second).length ||
+    otherFaultCountOf(first) - otherFaultCountOf(second) ||
+    first.filter(isDuringFault).length - second.filter(isDuringFault).length ||
+    Number(names[0] > names[1]) - Number(names[0] < names[1])
+  );
+}

@@ -1,0 +1,176 @@
+// Looks for a replay that repeats the wrong answer of an object, and shrinks it. The candidates are replayed in waves, with the
+// smallest first, and the smallest failure of a wave is where the search goes on.
+import type { Random } from "../../../common/index.js";
+import { canonical, isSameJson } from "../../../history/index.js";
+import { kindsOfDifference } from "../difference.js";
+import type { ObjectModel } from "../model.js";
+import { compare, only, firstTriesOf, partsOf, rearrangementsOf, renumbered, withPlainRestarts } from "./candidates.js";
+import type { Candidate, Outcome } from "./replay.js";
+import type { ReplayAll } from "./side-by-side.js";
+import { faultsIn, isCall, isFault, restartFamilies, type Call, type Step, type Suspect } from "./steps.js";
+
+export interface ShrinkSite {
+  readonly model: ObjectModel;
+  readonly replayAll: ReplayAll;
+  readonly random: Random;
+  readonly hasTime: () => boolean;
+}
+
+/** A wave has at most so many programs, and so many steps unless it has only one. Without a fault to share, a small wave wastes less. */
+const waveLimits = { withFaults: 48, withoutFaults: 16, steps: 2_000 };
+/** A program must fail this often more before it is shrunk. A failure that needs luck is left to the shrinking of faults. */
+const copiesToCheck = 2;
+
+const stepsIn = ({ played }: Outcome): readonly Step[] => played.map(({ step }) => step);
+
+/** A failed replay, with the candidate that it has played. */
+interface Failure {
+  readonly candidate: Candidate;
+  readonly outcome: Outcome;
+}
+
+export class Shrinker {
+  readonly #tried = new Set<string>();
+  /** Whether some draw has depended on the state. Until then, both ways to replay a candidate are the same. */
+  #haveInputsChanged = false;
+
+  constructor(
+    private readonly suspect: Suspect,
+    private readonly site: ShrinkSite,
+  ) {}
+
+  /** The smallest replay that has failed without any fault, or null. The cluster must not have had one yet. */
+  withoutFaults(): Promise<Outcome | null> {
+    return this.#shrinkFirstOf(firstTriesOf(this.suspect, []));
+  }
+
+  /** Tries each single fault of an explanation, and then all its faults together. */
+  async withFaults(): Promise<Outcome | null> {
+    const { suspect } = this;
+
+    for (const faults of suspect.explanations) {
+      const choices = [...faults.toReversed().map((fault) => [fault]), faults];
+      const shrunk = await this.#shrinkFirstOf(choices.flatMap((chosen) => firstTriesOf(suspect, chosen)));
+      if (shrunk !== null) return shrunk;
+    }
+    return null;
+  }
+
+  async #shrinkFirstOf(programs: readonly (readonly Step[])[]): Promise<Outcome | null> {
+    let failures = await this.#firstFailuresAmong(programs.map((steps) => ({ steps, keeps: "inputs" })));
+    let best = failures[0]?.outcome;
+    if (best === undefined || !(await this.#alwaysFails(stepsIn(best)))) return null;
+
+    // The cluster has had faults by now. So a program without any might fail here, and pass in a fresh one.
+    const minFaults = Math.min(1, faultsIn(stepsIn(best)).length);
+    const mayRestart = this.suspect.explanations.flat().some(({ fault }) => fault === restartFamilies.kill);
+    let merged: readonly (readonly Step[])[] = [];
+
+    while (failures[0] !== undefined) {
+      best = failures[0].outcome;
+      const steps = stepsIn(best);
+      const plainer = mayRestart ? [withPlainRestarts(steps)] : [];
+      const simpler = [merged, partsOf(steps, this.#isWrite, this.site.random), plainer, rearrangementsOf(steps)]
+        .flat()
+        .filter((other) => faultsIn(other).length >= minFaults && compare(other, steps) < 0)
+        .toSorted(compare);
+
+      failures = await this.#firstFailuresAmong(simpler.flatMap((other) => this.#waysToReplay(other)));
+      merged = commonPartsOf(failures);
+    }
+
+    const [tidy] = await this.#firstFailuresAmong([{ steps: renumbered(stepsIn(best)), keeps: "choices" }]);
+    return tidy?.outcome ?? best;
+  }
+
+  readonly #isWrite = (call: Call): boolean => this.site.model.operations[call.function]?.kind === "write";
+
+  #waysToReplay(steps: readonly Step[]): readonly Candidate[] {
+    const ways = this.#haveInputsChanged ? (["inputs", "choices"] as const) : (["inputs"] as const);
+    return ways.map((keeps) => ({ steps, keeps }));
+  }
+
+  async #alwaysFails(steps: readonly Step[]): Promise<boolean> {
+    const copies = Array.from({ length: copiesToCheck }, () => ({ steps, keeps: "inputs" as const }));
+    return (await this.site.replayAll(copies)).every((outcome) => this.#isSameFailure(outcome));
+  }
+
+  /** Replays one wave after the other, until one has failures. Returns those, with the simplest first. */
+  async #firstFailuresAmong(candidates: readonly Candidate[]): Promise<readonly Failure[]> {
+    const byText = new Map(candidates.map((candidate) => [canonical(candidate as never), candidate]));
+    for (const text of this.#tried) byText.delete(text);
+
+    while (byText.size > 0 && this.site.hasTime()) {
+      const wave = waveOf([...byText.values()]);
+      for (const [text, candidate] of byText) {
+        if (!wave.includes(candidate)) continue;
+        this.#tried.add(text);
+        byText.delete(text);
+      }
+
+      const outcomes = await this.site.replayAll(wave);
+      const replayed = outcomes.map((outcome, index) => ({ outcome, candidate: wave[index] as Candidate }));
+      this.#haveInputsChanged ||= replayed.some(hasOtherDraws);
+
+      const failures = replayed.filter(({ outcome }) => this.#isSameFailure(outcome));
+      if (failures.length > 0)
+        return failures.toSorted((first, second) => compare(stepsIn(first.outcome), stepsIn(second.outcome)));
+    }
+    return [];
+  }
+
+  /** A wrong answer to another function, or of another sort, is probably another bug, to which shrinking must not drift. */
+  #isSameFailure({ problem }: Outcome): boolean {
+    const { calls, differences } = this.suspect;
+    if (problem === null || problem.function !== calls.at(-1)?.function) return false;
+    return kindsOfDifference(problem.seen, problem.expected).some((kind) => differences.includes(kind));
+  }
+}
+
+const hasOtherDraws = ({ candidate, outcome }: Failure): boolean =>
+  outcome.played.some(({ index, step }) => !isSameJson(step as never, candidate.steps[index] as never));
+
+/** The first candidates that fit into one wave. */
+function waveOf(candidates: readonly Candidate[]): readonly Candidate[] {
+  const wave: Candidate[] = [];
+  let faultsOfWave: readonly string[] = [];
+  let stepCount = 0;
+
+  for (const candidate of candidates) {
+    const faults = faultsIn(candidate.steps);
+    const maxCount = faults.length === 0 ? waveLimits.withoutFaults : waveLimits.withFaults;
+    if (wave.length >= maxCount || (wave.length > 0 && stepCount + candidate.steps.length > waveLimits.steps)) break;
+    if (faults.some((fault, index) => fault !== (faultsOfWave[index] ?? fault))) continue;
+
+    wave.push(candidate);
+    stepCount += candidate.steps.length;
+    if (faults.length > faultsOfWave.length) faultsOfWave = faults;
+  }
+  return wave;
+}
+
+/** If several parts of a program have failed, the steps that they have in common probably do too. */
+function commonPartsOf([best, ...others]: readonly Failure[]): readonly (readonly Step[])[] {
+  if (best === undefined) return [];
+  const steps = stepsIn(best.outcome);
+  const identityOf = (step: Step | undefined) => (step === undefined || isFault(step) ? step : step.draw);
+
+  const needless = new Set<number>();
+  return others.map(({ candidate }) => {
+    const kept = new Set(candidate.steps.map(identityOf));
+    for (const [position, { index }] of best.outcome.played.entries())
+      if (!kept.has(identityOf(best.candidate.steps[index]))) needless.add(position);
+    return only(steps, (_, position) => !needless.has(position));
+  });
+}
+
+/** The steps with fixed inputs. A call keeps its draw only if its input differs from object to object, as a generated id does. */
+export function withFixedInputs(outcome: Outcome, copy: Outcome | undefined): readonly Step[] {
+  return stepsIn(outcome).map((step, index) => {
+    const other = copy?.played[index]?.step;
+    if (!isCall(step) || (other !== undefined && isCall(other) && !isSameJson(other.input, step.input))) return step;
+
+    const { draw: _draw, ...call } = step;
+    return call;
+  });
+}
