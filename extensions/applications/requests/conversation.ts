@@ -272,7 +272,7 @@ export class Conversation {
     const isAnswer = source === "answer";
     const found = tableOf(kind);
     const table = found && { name: found.name, isKeyFirst: isAnswer && found.answersWithKey };
-    const formOfAnswer = expected.ids.length > 1 && insertsInOrder(kind) ? "answer to batch" : "answer";
+    const formOfAnswer = /^INSERT/i.test(kind) ? "new rows" : "answer";
 
     const { from, to } = this.link;
     const reading = this.trace.keys.follow({
@@ -281,6 +281,7 @@ export class Conversation {
       rows: frames.map(({ ids, values }) => ({ ids, keys: possibleKeysIn(values, table) })),
       expected,
       form: isAnswer ? formOfAnswer : "request",
+      isInOrder: isAnswer && expected.ids.length > 1 && insertsInOrder(kind),
     });
     this.#hasIdOfKey ||= reading.isByNumber === true;
     return reading;

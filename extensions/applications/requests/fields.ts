@@ -17,12 +17,15 @@ const bits = {
   /** A score stays within these bounds, so that a rival can catch up. */
   least: -8,
   most: 16,
+  leastOfOneValue: -1,
   mostOfOneValue: 6,
   /** The same noun counts once towards `needed`, and twice against a rival. */
   ofSameNoun: 6,
   /** A node mostly names keys that it has been told, but Minos cannot read every link. */
   ofUnknownToSender: -2,
   ofOtherKey: -4,
+  /** An id that has passed a field with one number seldom comes back with another. */
+  ofSecondKey: -8,
   ofUnexplainedValue: -2,
   ofClearlyFresher: 2,
   ofUniqueKey: 24,
@@ -52,6 +55,8 @@ export interface Key {
   readonly nodes: readonly string[];
   /** Whether the id is only a guess so far. */
   readonly isGuessed: boolean;
+  /** Whether only the answer has told the id of the request with this value. A worker may pass such a lock on to its next job. */
+  readonly isOfPoll: boolean;
 }
 
 /** A key that may explain a value. */
@@ -107,6 +112,13 @@ export class Field {
     return this.#counts.keys >= 2 && this.#ids.size >= 2;
   }
 
+  /** A new field begins with what its `namesake` has learned, which is the last one in which its noun was a key. */
+  constructor(namesake?: Field) {
+    // The noun may be a constant's this time, so a key must still be fresh.
+    for (const [source, score] of namesake === undefined ? [] : namesake.#scores)
+      this.#scores.set(source, { ...score, bits: Math.min(score.bits, bits.needed - 1) });
+  }
+
   /** Counts a value, and returns whether it is new. */
   count(value: string): boolean {
     this.#counts.sightings += 1;
@@ -138,8 +150,12 @@ export class Field {
     const strayTime = this.#strayTimes.get(value) ?? Infinity;
     const possible = keys.filter(({ field, learnedAt }) => field !== this && !field.isShared && learnedAt < strayTime);
 
+    const hasOneKeyPerId = this.#counts.keys < 1.5 * this.#ids.size;
     return possible.map((key) => {
-      const oddsAgainstChance = (2 * Math.min(Number(value), maxTellingNumber)) / key.field.#rankOf(key) ** 2;
+      // The field may have taken the newest key, or any of those that have not come here yet, as behind a backlog.
+      const waitingCount = Math.max(1, key.field.#counts.keys - this.#counts.values + 1);
+      const choiceCount = Math.min(key.field.#rankOf(key) ** 2, 2 * waitingCount);
+      const oddsAgainstChance = (2 * Math.min(Number(value), maxTellingNumber)) / choiceCount;
       const gain = Math.log2(oddsAgainstChance) + (key.nodes.includes(sender) ? 0 : bits.ofUnknownToSender);
       const isExplicit = noun !== undefined && noun === key.noun;
       const ofNoun = isExplicit ? bits.ofSameNoun : 0;
@@ -148,7 +164,8 @@ export class Field {
       // A job may wait behind hundreds of others, so the age of its key does not undo the trust in a source.
       const isEnough = trust + (isNew ? Math.max(0, gain) : 0) >= bits.needed;
       const isCertain = isEnough && key.field.#holdsKeys && !key.isGuessed;
-      return { key, gain, weight: trust + gain + ofNoun, isCertain, isExplicit };
+      const ofSecondKey = isNew && hasOneKeyPerId && this.#ids.has(key.id) ? bits.ofSecondKey : 0;
+      return { key, gain, weight: trust + gain + ofNoun + ofSecondKey, isCertain, isExplicit };
     });
   }
 
@@ -163,16 +180,17 @@ export class Field {
     if (certain.some(({ id }) => id !== key.id)) return [];
 
     const isProven = keys.some(({ field }) => field.#holdsKeys);
-    const isCertain = !key.isGuessed && (isNew || isProven);
+    const isCertain = !key.isGuessed && (isNew || (isProven && !key.isOfPoll));
     const isExplicit = isCertain && isNew && isProven && !wasStray;
     const weight = isExplicit ? bits.ofUniqueKey : isNew ? bits.needed : 1;
     return [{ key, gain: 0, weight, isCertain, isExplicit }];
   }
 
-  /** Notes that no key of its own id has explained a new number. */
-  noteStray(value: string, now: number): void {
+  /** Notes that no key of its own id has explained a new number. If its id is unknown, the `matches` may still add up. */
+  noteStray(value: string, now: number, matches: readonly Match[]): void {
     this.#strayTimes.set(value, now);
-    this.#firstScore = Math.max(bits.least, this.#firstScore + bits.ofUnexplainedValue);
+    for (const { key, gain } of matches) this.#add(key.field, clamp(gain, bits.leastOfOneValue, bits.mostOfOneValue));
+    if (matches.length === 0) this.#firstScore = Math.max(bits.ofOtherKey, this.#firstScore + bits.ofUnexplainedValue);
   }
 
   /** Scores the sources of a new number of the id. With `isOnlyWitness`, nothing but that number has told the id. */
@@ -192,15 +210,17 @@ export class Field {
 
     // Sources that name the same id gain alike, so that an earlier one can stand in for one that a retry does not pass.
     const isTrusted = agreeing.some(({ isCertain }) => isCertain);
-    const leastGain = isOnlyWitness ? (isTrusted ? 0 : bits.ofUnexplainedValue) : 1;
+    const leastGain = isOnlyWitness ? (isTrusted ? 0 : bits.leastOfOneValue) : 1;
     const gain = clamp(Math.max(...agreeing.map((match) => match.gain)), leastGain, bits.mostOfOneValue);
     for (const { key } of agreeing) changes.set(key.field, rivals.length > 0 ? -bits.ofClearlyFresher : gain);
 
-    for (const [source, change] of changes) {
-      const lastCeiling = this.#scores.get(source)?.ceiling ?? bits.most;
-      const ceiling = change < 0 ? Math.max(bits.needed, lastCeiling - 1) : lastCeiling;
-      this.#scores.set(source, { bits: clamp(this.#scoreOf(source) + change, bits.least, ceiling), ceiling });
-    }
+    for (const [source, change] of changes) this.#add(source, change);
+  }
+
+  #add(source: Field, change: number): void {
+    const lastCeiling = this.#scores.get(source)?.ceiling ?? bits.most;
+    const ceiling = change < bits.leastOfOneValue ? Math.max(bits.needed, lastCeiling - 1) : lastCeiling;
+    this.#scores.set(source, { bits: clamp(this.#scoreOf(source) + change, bits.least, ceiling), ceiling });
   }
 
   #scoreOf(source: Field): number {

@@ -18,6 +18,7 @@ import {
   ownersOfValues,
   voteOf,
   withoutWitnesses,
+  type Form,
   type Owners,
   type Value,
   type Vote,
@@ -40,8 +41,9 @@ export interface KeyedMessage {
   readonly rows: readonly Row[];
   /** The owners of the open transaction, or for an answer those of its request. */
   readonly expected: Owners;
-  /** How the rows belong together. Those of a batch insert's answer are the keys of the expected ids, in their order. */
-  readonly form: "request" | "answer" | "answer to batch";
+  readonly form: Form;
+  /** Whether the rows are those of the expected ids in their order, as in the answer to a batch insert. */
+  readonly isInOrder: boolean;
 }
 
 export interface Reading extends Owners {
@@ -53,6 +55,7 @@ export interface Reading extends Owners {
 export class GivenKeys {
   /** The fields by their names, with the least recently used one first. */
   readonly #fields = new Map<string, Field>();
+  readonly #fieldsByNoun = new Map<string, Field>();
   /** The keys by their values. A value has at most one in each field. */
   readonly #keys = new Map<string, readonly Key[]>();
   /** The unique values that first came without an id. */
@@ -66,8 +69,7 @@ export class GivenKeys {
       const values = keys.map((key) => this.#sight(key, message));
       return {
         values,
-        vote:
-          ids.length > 0 ? withoutWitnesses({ ids }) : voteOf(values, message.expected.ids, message.form !== "request"),
+        vote: ids.length > 0 ? withoutWitnesses({ ids }) : voteOf(values, message.expected.ids, message.form),
       };
     });
     const found = joined(rows.map(({ vote }) => vote));
@@ -75,7 +77,9 @@ export class GivenKeys {
     const withValues = rows.filter(({ values }) => values.length > 0);
     for (const [index, { values, vote }] of withValues.entries()) {
       const around = ownersAround(message, found, index, withValues.length);
-      const isOutweighed = around.ids.length > 0 || joined([vote, around]).guess !== vote.guess;
+      // A row that even seems to be about another id gives no key to the expected one.
+      const namesOther = vote.guess !== undefined && !around.ids.includes(vote.guess.id) && message.form !== "request";
+      const isOutweighed = around.ids.length > 0 ? !namesOther : joined([vote, around]).guess !== vote.guess;
       this.#learn(message, values, vote.ids.length === 0 && isOutweighed ? withoutWitnesses(around) : vote);
     }
 
@@ -83,13 +87,13 @@ export class GivenKeys {
       const id = onlyIdOf(owners);
       const isNews = owners.ids.length > 0 || found.guess === undefined;
       if (id === undefined || found.ids.length > 0 || !isNews) return;
-      for (const { values } of withValues) this.#learn(message, values, withoutWitnesses(owners));
+      for (const { values } of withValues) this.#learn(message, values, withoutWitnesses(owners), true);
     };
     return { ...found, explain };
   }
 
   #sight(key: PossibleKey, { subject, sender }: KeyedMessage): Value {
-    const field = this.#fieldAt(`${subject} ${key.label}`);
+    const field = this.#fieldAt(`${subject} ${key.label}`, key.noun);
     const sighted = { ...key, isNew: field.count(key.value) };
     const keys = this.#keys.get(key.value) ?? [];
     const matches = key.isUnique
@@ -98,29 +102,31 @@ export class GivenKeys {
     return { ...sighted, field, matches };
   }
 
-  #learn({ sender, receiver }: KeyedMessage, values: readonly Value[], vote: Vote): void {
+  #learn({ sender, receiver }: KeyedMessage, values: readonly Value[], vote: Vote, isOfPoll = false): void {
     const nodes = [sender, receiver];
     const isByOneNumber = (id: number): boolean =>
       new Set(vote.witnesses.entries().flatMap(([{ value }, owner]) => (owner === id ? [value] : []))).size === 1;
 
     for (const [sighted, id] of ownersOfValues(values, vote)) {
-      const { field, value, matches, isNew, isUnique } = sighted;
+      const { field, value, noun, matches, isNew, isUnique } = sighted;
       const isWitness = vote.witnesses.has(sighted);
+      if (isWitness && noun !== undefined && vote.ids.length > 0)
+        forgetOldest(this.#fieldsByNoun.set(noun, field), limits.fields);
       if (isNew && !isUnique) {
         const agreeing = matches.filter(({ key }) => key.id === id);
         // A guess may be wrong, so it counts against no source.
         const isGuess = vote.ids.length === 0 && id !== undefined;
         if (id !== undefined && (agreeing.length > 0 || !isGuess))
           field.score(id, isGuess ? agreeing : matches, isWitness && isByOneNumber(id), this.#now);
-        if (agreeing.length === 0 && !(isGuess && matches.length > 0)) field.noteStray(value, this.#now);
+        if (agreeing.length === 0) field.noteStray(value, this.#now, id === undefined || isGuess ? matches : []);
       }
 
-      if (id !== undefined) this.#addKey(sighted, { id, nodes, isGuessed: vote.ids.length === 0 });
+      if (id !== undefined) this.#addKey(sighted, { id, nodes, isOfPoll, isGuessed: vote.ids.length === 0 });
       else if (isUnique && !this.#keys.has(value)) forgetOldest(this.#strays.add(value), limits.values);
     }
   }
 
-  #addKey({ field, value, noun }: Value, owner: Pick<Key, "id" | "nodes" | "isGuessed">): void {
+  #addKey({ field, value, noun }: Value, owner: Pick<Key, "id" | "nodes" | "isGuessed" | "isOfPoll">): void {
     const keys = this.#keys.get(value) ?? [];
     const earlier = keys.find((key) => key.field === field);
     const isSame = earlier?.id === owner.id;
@@ -139,8 +145,12 @@ export class GivenKeys {
   }
 
   /** A label may have a word of the data, so new fields keep coming, and the unused ones must make room. */
-  #fieldAt(name: string): Field {
-    const field = getOrCreate(this.#fields, name, () => new Field());
+  #fieldAt(name: string, noun: string | undefined): Field {
+    const field = getOrCreate(
+      this.#fields,
+      name,
+      () => new Field(noun === undefined ? undefined : this.#fieldsByNoun.get(noun)),
+    );
     this.#fields.delete(name);
     forgetOldest(this.#fields.set(name, field), limits.fields);
     return field;
@@ -148,9 +158,13 @@ export class GivenKeys {
 }
 
 /** Whose a row is if it does not tell that itself. The parts of a request belong together, but the rows of an answer need not. */
-function ownersAround({ expected, form }: KeyedMessage, found: Owners, index: number, rowCount: number): Owners {
-  if (form === "answer to batch")
-    return rowCount === expected.ids.length ? { ids: expected.ids.slice(index, index + 1) } : nobody;
+function ownersAround(
+  { expected, form, isInOrder }: KeyedMessage,
+  found: Owners,
+  index: number,
+  rowCount: number,
+): Owners {
+  if (isInOrder) return rowCount === expected.ids.length ? { ids: expected.ids.slice(index, index + 1) } : nobody;
 
   if (form === "request" && found.ids.length === 1) return found;
 

@@ -58,6 +58,7 @@ class Position {
   #noun: string | undefined;
   #isInList: boolean;
   #counts = { numbers: 0, unique: 0 };
+  #callCount = 0;
 
   /** `owner` is the noun for a number that is only called "id". */
   constructor(
@@ -75,18 +76,26 @@ class Position {
   passSigns(signs: string): void {
     if (/[)\]}]/.test(signs)) this.#isInList = false;
     if (signs.endsWith("{")) this.#isInList = true;
-    if (/\)\s*,\s*\(/.test(signs)) this.#begin("values", undefined);
+    if (!/\)\s*,\s*\(/.test(signs)) return;
+
+    this.#callCount = 0;
+    this.#begin("values", undefined);
   }
 
-  /** Passes a word that is no key. `before` is the text just before it. */
-  passWord(word: string, before: string, isName: boolean): void {
+  /** Passes a word that is no key. `before` is the text just before it, and `sign` follows it if it is a name. */
+  passWord(word: string, before: string, sign: string | undefined): void {
     this.#isInList = wordBeforeList.test(word);
     if (this.#isInList) return;
 
     this.#noun = undefined;
-    if (!isName) return;
+    if (sign === undefined) return;
 
     const name = word.toLowerCase();
+    // The calls of a function differ, as in `unnest(ids), unnest(tries)`, whereas the same name in JSON begins the next item.
+    if (sign.endsWith("(") && name !== "values") {
+      this.#callCount += 1;
+      return this.#begin(`${name} ${this.#callCount}`, before.endsWith("_") ? nounOf(word) : undefined);
+    }
     if (!/^(?:ids?|pk)$/.test(name))
       return this.#begin(name, name === "values" ? undefined : nounOf(word.replace(/I[dD]s?$/, "")));
 
@@ -131,7 +140,7 @@ function* keysIn(versioned: string, position: Position): Generator<PossibleKey> 
       if (/^\d+$/.test(value) && !secondsOrMilliseconds.test(value)) yield { ...place, value, isUnique: false };
     } else {
       afterName.lastIndex = end;
-      position.passWord(word, text.slice(Math.max(0, index - 24), index), afterName.test(text));
+      position.passWord(word, text.slice(Math.max(0, index - 24), index), afterName.exec(text)?.[0]);
     }
   }
 }

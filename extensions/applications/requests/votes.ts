@@ -10,6 +10,9 @@ const bitsOfExpectedId = 4;
 /** Of two matches that weigh the same, the later key wins by this much for each message between them. */
 const bitsPerMessage = 1e-11;
 
+/** A pushed message counts as a request, and the answer to an insert has new rows. */
+export type Form = "request" | "answer" | "new rows";
+
 /** Whom a message is about. */
 export interface Owners {
   readonly ids: readonly number[];
@@ -57,15 +60,17 @@ const byId = (ballots: readonly Ballot[]): ReadonlyMap<number, readonly Ballot[]
   Map.groupBy(ballots, ({ key }) => key.id);
 
 /** The best match of a value for each id. A value that its field has had before is no ground for a guess. */
-function ballotsOf(value: Value, expectedIds: readonly number[], isAnswer: boolean): readonly Ballot[] {
+function ballotsOf(value: Value, expectedIds: readonly number[], form: Form): readonly Ballot[] {
   // A new number in an answer is mostly the key of what the request has made, even if another counter has just passed it.
-  const mayNameOthers = expectedIds.length === 0 || (!isAnswer && !value.isUnique);
+  const mayNameOthers = expectedIds.length === 0 || (form === "request" && !value.isUnique);
 
   const ballots = value.matches.flatMap((match) => {
     const isExpected = expectedIds.includes(match.key.id);
     const weight = match.weight + (isExpected ? bitsOfExpectedId : 0) + match.key.seenAt * bitsPerMessage;
     const counts = match.isCertain || (value.isNew && weight > 0);
-    return counts && (isExpected || mayNameOthers || match.isExplicit) ? [{ ...match, weight, value }] : [];
+    return counts && (isExpected || mayNameOthers || (match.isExplicit && (form !== "new rows" || value.isUnique)))
+      ? [{ ...match, weight, value }]
+      : [];
   });
 
   return [...byId(ballots).values()].flatMap((ofId) => {
@@ -85,8 +90,8 @@ const columnsOf = (values: readonly Value[]): readonly (readonly Value[])[] => [
   ...Map.groupBy(values, ({ label }) => label).values(),
 ];
 
-export function voteOf(values: readonly Value[], expectedIds: readonly number[], isAnswer: boolean): Vote {
-  const ballots = values.map((value) => ballotsOf(value, expectedIds, isAnswer));
+export function voteOf(values: readonly Value[], expectedIds: readonly number[], form: Form): Vote {
+  const ballots = values.map((value) => ballotsOf(value, expectedIds, form));
   const candidates = Array.from(byId(ballots.flat()), ([id, ofId]) => ({
     id,
     weight: weightOf(ofId),
@@ -99,6 +104,9 @@ export function voteOf(values: readonly Value[], expectedIds: readonly number[],
     const guess = heaviest(candidates);
     return guess === undefined ? withoutWitnesses(nobody) : { ids: [], guess, witnesses: guess.witnesses };
   }
+
+  // The other values of a row that has turned out to be about another id must be free to agree.
+  if (expectedIds.length > 0 && !expectedIds.includes(winner.id)) return voteOf(values, [], form);
 
   // The further items of a list stand where the winner's keys do, or have a key in the same field.
   const labels = new Set(winner.certain.map(({ value }) => value.label));

@@ -1,5 +1,15 @@
 // The wire protocol of MongoDB. A kind is a command with its collection, such as "findAndModify jobs".
-import { ignored, login, nameWithoutValues, textAt, type Frame, type Message, type Protocol } from "./protocol.js";
+import { valuesOfSections } from "./mongodb-values.js";
+import {
+  ignored,
+  login,
+  nameWithoutValues,
+  textAt,
+  valuesIfReadable,
+  type Frame,
+  type Message,
+  type Protocol,
+} from "./protocol.js";
 
 /** A driver uses the old `query` only for its greeting. */
 const opcodes = { query: 2004, message: 2013 };
@@ -40,7 +50,15 @@ function answerOf(frame: Buffer): Message {
 function frameOf(bytes: Buffer, messageOf: (frame: Buffer) => Message): Frame | null {
   if (bytes.length < headerLength) return null;
   const length = bytes.readUInt32LE(0);
-  return bytes.length < length ? null : { length, message: messageOf(bytes.subarray(0, length)) };
+  if (bytes.length < length) return null;
+
+  const frame = bytes.subarray(0, length);
+  const hasSections = frame.readUInt32LE(12) === opcodes.message;
+  return {
+    length,
+    message: messageOf(frame),
+    values: valuesIfReadable(() => (hasSections ? valuesOfSections(frame, headerLength + 4) : [])),
+  };
 }
 
 export const mongodb: Protocol = {
