@@ -111,6 +111,8 @@ export {
   sideEffectNameOf,
   narrowedToCrash,
   noFailure,
+  placesOfExperiment,
+  showsAtOneOf,
   signatureOf,
   violationsOfFailure,
   withCause,

@@ -106,6 +106,8 @@ export interface CauseWindow {
   readonly site?: string;
   /** The kind of the request between services that `site` names, if a break of that request may provoke the bug. */
   readonly requestOfSite?: string;
+  /** The kind of the request, or the route of the call, at which the violation's id has been lost or has had a second effect. */
+  readonly step?: string;
   /** The functions at which threads were held nearest to the violation, with the nearest first. */
   readonly functions?: readonly string[];
   /** The object of the violation, if a model of objects has seen it. */

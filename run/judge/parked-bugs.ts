@@ -10,6 +10,7 @@ import {
   hasShapeOf,
   matches,
   namesItsBug,
+  showsAtOneOf,
   sideEffectNameOf,
   type Signature,
   type Symptom,
@@ -60,9 +61,12 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
 
   const signature = signatureOfParked(bug);
   const { side_effects: sideEffects = [], documented = false } = bug;
+  // Experiments tell two bugs at one request apart, so only the site counts for their violations.
+  const isAtPlaceOfBug = (violation: Seen): boolean =>
+    violation.experiment === undefined && bug.classes.includes(violation.class) && showsAtOneOf(bug.places ?? [], violation);
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
-    matches(signature, violation) && (!documented || violation.documented !== undefined);
+    (matches(signature, violation) || isAtPlaceOfBug(violation)) && (!documented || violation.documented !== undefined);
   const isNewSplitBrain = ({ splitBrain }: Seen): boolean => splitBrain !== undefined && bug.split_brain === false;
   // A crash may be listed without its place.
   const isListed = (violation: Seen): boolean =>

@@ -17,6 +17,7 @@ export type Symptom = Pick<Violation, "class"> &
       | "fingerprint"
       | "documented"
       | "evidence"
+      | "experiment"
       | "logLine"
       | "crashSite"
       | "splitBrain"
@@ -267,3 +268,12 @@ export const damagedByMs = (violations: readonly Timed[]): number =>
  */
 export const certainByMs = (violations: readonly Timed[]): number =>
   earliestMs(violations.map(({ timeNs, window }) => Math.max(timeNs ?? Infinity, window?.toNs ?? 0)));
+
+/** The requests and calls at which a bug may show in an ordinary run, if experiments have confirmed this violation of it. */
+export const placesOfExperiment = ({ window }: Pick<Symptom, "window">): readonly string[] => [
+  ...new Set([window?.requests ?? [], window?.step ?? []].flat()),
+];
+
+/** Whether a violation's id has gone wrong at one of these places. If its run cannot tell, the requests that were broken for it count. */
+export const showsAtOneOf = (places: readonly string[], { window }: Pick<Symptom, "window">): boolean =>
+  (window?.step === undefined ? (window?.requests ?? []) : [window.step]).some((place) => places.includes(place));

@@ -19,6 +19,8 @@ export const bugFields = {
   model: v.exactOptional(text),
   /** The request or the call at which the bug lies. A violation with another site, or with none, is another bug. */
   site: v.exactOptional(text),
+  /** The requests and calls around a site that experiments have found. Under other faults, the bug may show at any of them. */
+  places: v.exactOptional(strings),
   /** What the faults had done before each failure (../judge/cause.ts). A violation without all of that is another bug. */
   cause: v.exactOptional(conditionsSchema),
   /** What each failing trial has done, such as the kinds of its faults. */

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { alwaysFails, confirmedAmong, describeMeasured, type Experiment } from "../../../checker/index.js";
 import { orElse, plural, UsageError } from "../../../common/index.js";
 import { possibleRegressionsIn, systemLabelOf, withKnownBad, withRelativePaths } from "../../../plan/index.js";
+import { placesOfExperiment } from "../../../run/index.js";
 import type { SeenViolation } from "../../batch/run-summary.js";
 import { experimentKindOf, type ExperimentKind } from "../../extension.js";
 import { readRepro, type StoredRepro } from "../repro.js";
@@ -72,6 +73,7 @@ export function draftExperiment(
 ): RegressionDraft {
   const { kind: name, design, title, steps, measured } = find.experiment;
   const site = find.window?.site;
+  const places = placesOfExperiment(find);
   if (park === true && site === undefined)
     throw new UsageError(
       "this find names no place at which its bug lies, so a parked bug would excuse others too",
@@ -86,6 +88,7 @@ export function draftExperiment(
     took_ms: kindToRepeat(name).usualRunMs ?? usualRunMs,
     classes: [find.class],
     ...(site !== undefined && { site }),
+    ...(places.length > 0 && { places: [...places] }),
     ...(park === true && { parked: true }),
     steps: [...steps],
     design,

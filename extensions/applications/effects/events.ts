@@ -143,6 +143,8 @@ export type EffectsAwaited = Bound & {
 export type LossSite = {
   /** Absent for the ids that have made all the steps of a healthy one. */
   readonly site?: string | undefined;
+  /** The kind of the request, or the route of the call, that the site names. */
+  readonly step?: string | undefined;
   /** The kind of the request at which the ids were lost. Absent if the site is a call, or lies before a request. */
   readonly request?: string | undefined;
   readonly ids: readonly string[];
@@ -220,7 +222,7 @@ export const effectsAwaited = defineEvent<EffectsAwaited>({
 export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }>({
   what: "losses-located",
   detail: object<{ readonly sites: readonly LossSite[] }>({
-    sites: listOf(object<LossSite>({ site: optional(isString), request: optional(isString), ids: listOf(isString) })),
+    sites: listOf(object<LossSite>({ site: optional(isString), step: optional(isString), request: optional(isString), ids: listOf(isString) })),
   }),
   mark: () => "none",
 });

@@ -233,12 +233,14 @@ export class Explainer {
         toNs,
         site: siteOfInsert(kind),
         requestOfSite: kind,
+        step: kind,
       };
       return { ...violation, window: atBrokenRequest(ofInsert, ofRoute, submission, toNs, this.events) };
     }
 
     const site = siteOfDuplicate(this.effects, submission, first.call, second.call);
-    const window = { ...windowOfDuplicate(ofRoute, submission, seenNs, this.events), ...(site !== null && { site }) };
+    const step = second.call?.route;
+    const window = { ...windowOfDuplicate(ofRoute, submission, seenNs, this.events), ...(site !== null && { site }), ...(step !== undefined && { step }) };
     return { ...violation, window: atBrokenRequest(window, ofRoute, submission, seenNs, this.events) };
   }
 
@@ -310,7 +312,7 @@ export class Explainer {
    * effect that came after that wait.
    */
   lost(missing: LocatedLoss, awaited: DeclaredEvent<EffectsAwaited> | undefined, lateNs?: number): Violation {
-    const { submission, listing, route, site, request } = missing;
+    const { submission, listing, route, site, step, request } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
@@ -340,6 +342,7 @@ export class Explainer {
     const window = {
       ...windowOfLoss(ofRoute, missing, seenNs),
       ...(site !== undefined && { site }),
+      ...(step !== undefined && { step }),
       ...(request !== undefined && { requestOfSite: request }),
     };
     const refusedNs = tries[0]?.timeNs;

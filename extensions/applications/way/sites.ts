@@ -207,7 +207,8 @@ function unreleasedStepOf(
 
 type Site = Omit<LossSite, "ids">;
 
-const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
+const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, step: step.kind, ...(!isCall(step) && { request: step.kind }) });
+const siteBefore = ({ kind }: Pick<UsualStep, "kind">): Site => ({ site: `before ${kind}`, step: kind });
 
 /** The possible sites of an id, the likeliest first. None if it has made all the usual steps. */
 function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readonly Site[] {
@@ -219,7 +220,7 @@ function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readon
   if (lastTry === undefined) return [siteAt(lacking)];
 
   const failedCall = failedCallOf(lastTry, visits);
-  const ofFailedCall = failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}` }];
+  const ofFailedCall = failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}`, step: failedCall.kind }];
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
   // Once another service has tried the next step, the id no longer depends on the node that has handed it over.
@@ -228,7 +229,7 @@ function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readon
     const made = stepsMadeBy(lastTry.caller, ofCaller, usual);
     const lastWrite = made.findLast(({ kind }) => !isRead(kind));
     // A worker that has only read leaves the same behind as one that has died before its first request with the id.
-    const ofDeath = lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
+    const ofDeath = lastWrite === undefined ? siteBefore(made[0] ?? lastTry) : siteAt(lastWrite);
     return [ofDeath, ...ofFailedCall];
   }
 
@@ -243,7 +244,7 @@ function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readon
 /** The site of an id whose way simply ends: the step that it lacks, the time before that step, or the step that came last. */
 function siteAroundLackingStep(lacking: UsualStep, lastTry: Visit, visits: readonly Visit[], traffic: Traffic): Site {
   const { usual } = traffic;
-  const before = { site: `before ${lacking.kind}` };
+  const before = siteBefore(lacking);
   const ofCallers = visits.filter(({ caller, kind }) => lacking.callers.has(caller) || kind === lacking.kind);
   if (ofCallers.length === 0) return mayBeTakenUnseen(lacking, lastTry, traffic) ? siteAt(lacking) : before;
 
