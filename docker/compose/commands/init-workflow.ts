@@ -11,8 +11,14 @@ export type SetUpSteps = (inProject: (path: string) => string) => readonly strin
 
 const scalar = (text: string): string => stringify(text, { lineWidth: 0 }).trimEnd();
 
+/** What a pull request gets beside the regressions. A search draws other faults each time, and may blame a change for an old bug. */
+const hunts = {
+  search: { purpose: "hunts for new bugs in the system", options: "--budget 5m" },
+  firstDepth: { purpose: "breaks each step of an id once, in the application", options: "--nemesis first-depth --seed 1 --budget 5m" },
+};
+
 /** The path of the workflow from the project's folder `directory`, and its text. */
-export function workflowFor(directory: string, setUp: SetUpSteps): readonly [path: string, text: string] {
+export function workflowFor(directory: string, setUp: SetUpSteps, hunt: keyof typeof hunts): readonly [path: string, text: string] {
   const root = repositoryRootOf(directory) ?? directory;
   const fromRoot = (path: string): string => relative(root, path).split(sep).join("/") || ".";
   const folder = fromRoot(directory);
@@ -31,7 +37,7 @@ export function workflowFor(directory: string, setUp: SetUpSteps): readonly [pat
   const install = packageFolder === folder ? "" : `\n        working-directory: ${scalar(packageFolder)}`;
   const uploaded = artifactPatterns.map((pattern) => pattern.replace(/[^!].*/, inProject));
 
-  const text = `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
+  const text = `# Repeats the regressions, and ${hunts[hunt].purpose} of minos.yaml.
 name: ${name}
 on: pull_request
 permissions:
@@ -48,7 +54,7 @@ jobs:
 ${[`- run: npm ci${install}`, ...setUp((path) => scalar(inProject(path)))].map((line) => `      ${line}`).join("\n")}
       - uses: ${scalar(`./${posix.join(packageFolder, "node_modules/minos-suite")}`)}
         with:${folderField(folder, 10)}
-          hunt: --budget 5m
+          hunt: ${hunts[hunt].options}
       - if: always()
         uses: actions/upload-artifact@v7
         with:

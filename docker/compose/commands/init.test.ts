@@ -34,6 +34,17 @@ test.each([
   },
 );
 
+test.each([
+  ["{ services: { api: { image: a }, db: { image: b } } }", "--nemesis first-depth --seed 1 --budget 5m"],
+  [composeFile, "--budget 5m"],
+])("for the effects of %s, the workflow hunts with %s", (compose, options) => {
+  const { cwd } = folderWith({ "compose.yml": compose });
+
+  const { written } = composeSetup(join(cwd, "compose.yml"), { test: "effects" }, cwd);
+
+  expect(written.get(".github/workflows/minos.yml")).toContain(`hunt: ${options}\n`);
+});
+
 test("in a subfolder of a repository, the workflow goes to the root, and all its paths lead to that folder", async () => {
   const { cwd } = folderWith({ ".git": "", "apps/shop/compose.yml": composeFile });
 
