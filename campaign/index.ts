@@ -9,6 +9,7 @@ export {
   withLogTail,
   type Labelled,
   type RunSummary,
+  type SeenViolation,
 } from "./batch/run-summary.js";
 export { addRegression, addRegressions, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";

@@ -33,7 +33,7 @@ import {
   type SummaryLine,
 } from "../campaign/index.js";
 import { formatDuration, fromHere, orElse, plural } from "../common/index.js";
-import { defaultResultsFolder, exitCodes, frozenNote, quoted, type ExitCode } from "../run/index.js";
+import { defaultResultsFolder, exitCodes, frozenNote, interimNote, quoted, type ExitCode } from "../run/index.js";
 import { causeOf, strengthOf } from "../checker/index.js";
 import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { laidOut, printSummary } from "./batch-text.js";
@@ -194,6 +194,7 @@ function printing(session: Session, signal: AbortSignal, terminal: Terminal, eve
     },
     onLine(run, line) {
       printIfFrozen(run, line, terminal);
+      if (line.startsWith(interimNote)) printProgress(prose("so far", line.slice(interimNote.length)), terminal);
       live.printed(nameOf(run), line);
     },
     onStart(run) {

@@ -242,7 +242,8 @@ async function familiesOf(test: PreparedTest, options: OptionValues): Promise<re
   const { nemesis } = test.plan;
   const planned = new Set(trialsIn(nemesis).flatMap(familiesOfTrial));
   return (planned.size === 0 ? [nemesis.name] : [...planned]).map((name) => {
-    const precedesSearch = allFamilies().some((family) => family.name === name && family.precedesSearch === true);
+    // A family that fills its run makes the same experiments each time, so it needs only one.
+    const precedesSearch = allFamilies().some((family) => family.name === name && family.fillsRun === true);
     return { name, weight: 1, ...(precedesSearch && { precedesSearch }) };
   });
 }

@@ -11,6 +11,7 @@ import {
   type ReachedByExtension,
   type ReachedRequest,
 } from "../../run/index.js";
+import { matrixIn } from "./cells/events.js";
 import { longestOutageMs } from "./effects/calls.js";
 import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "./effects/events.js";
 import { momentOfBreakage, requestBroken, requestKindSeen } from "./requests/events.js";
@@ -18,6 +19,7 @@ import { momentOfBreakage, requestBroken, requestKindSeen } from "./requests/eve
 export function reachedByApplication(history: History): ReachedByExtension {
   const { others } = history;
   const requests = requestsIn(history);
+  const listed = matrixIn(others)?.listed;
   const routes = new Set(callsWithEffectsIn(history).map(({ route }) => route));
 
   return {
@@ -25,6 +27,7 @@ export function reachedByApplication(history: History): ReachedByExtension {
     looks: [...routes].map(lookAtRoute),
     totals: {
       ...(requests.length > 0 && { requests }),
+      ...(listed !== undefined && { experiments: listed }),
       ...(serviceCalled.in(others).length > 0 && { longest_outage_ms: longestOutageMs(others) }),
     },
   };

@@ -1,5 +1,6 @@
 // The members of this extension that only a run and its report need.
 import type { Extension } from "../../library/extension.js";
+import { experiments } from "./cells/experiments.js";
 import { cellsFault } from "./cells/fault.js";
 import { clientPause } from "./election/client-pause.js";
 import { families } from "./families.js";
@@ -29,6 +30,7 @@ export const running = {
     clientRule === undefined ? null : ruleWorkload(functions, clientRule),
   faults,
   families,
+  experiments,
   notTested,
   observe: observeApplication,
   reached: reachedByApplication,

@@ -42,7 +42,7 @@ export interface ReachedByExtension {
   /** The functions that the extension has called beside the workload, and whose answers it has judged. */
   readonly functions?: readonly string[];
   /** What a hunt adds up over its runs. */
-  readonly totals?: Pick<Reached, "requests" | "longest_outage_ms" | "modelled_operations"> | undefined;
+  readonly totals?: Pick<Reached, "requests" | "longest_outage_ms" | "modelled_operations" | "experiments"> | undefined;
 }
 
 export const reachedByExtensions = (history: History): readonly ReachedByExtension[] =>

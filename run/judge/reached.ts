@@ -53,6 +53,8 @@ export interface Reached {
   readonly requests?: readonly ReachedRequest[];
   /** The operations of which a model of objects has judged answers, each as `MODEL.FUNCTION`. Absent if there are none. */
   readonly modelled_operations?: readonly string[];
+  /** What has come of each experiment that the plan lists. Only the extension that has made them reads this. */
+  readonly experiments?: readonly object[];
 }
 
 export interface TriedKind {

@@ -42,7 +42,7 @@ await describeWithCompose("lost effects", () => {
   });
 
   measureRate("a plain hunt finds a job whose lease only the next submit frees", async (seed) => {
-    const hunt = ["hunt", ...ofCompose, "--runs", "2", "--rate", "20", "--seed", seed, "--json"];
+    const hunt = ["hunt", ...ofCompose, "--runs", "3", "--rate", "20", "--seed", seed, "--json"];
 
     const withBug = await projectOf("stale-lease").minos(hunt);
     const withFix = await projectOf("stale-lease").minos(hunt, { FIX: "yes" });

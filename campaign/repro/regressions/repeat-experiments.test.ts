@@ -17,9 +17,9 @@ const kind: ExperimentKind = {
       ? { kind: design, violation: own }
       : { kind: design === "passed" ? design : "missed", why: "why" },
 };
-const failed = { design: "failed" };
-const passed = { design: "passed" };
-const missed = { design: "missed" };
+const failed = { design: "failed", classes: [own.class] };
+const passed = { design: "passed", classes: [own.class] };
+const missed = { design: "missed", classes: [own.class] };
 
 function outcomesOf(
   experiments: readonly RepeatedExperiment[],
@@ -51,4 +51,8 @@ test("a violation of no experiment is not lost, even beside a parked bug", () =>
   expect(outcomesOf([passed], [stray])).toEqual(["another bug"]);
   expect(outcomesOf([{ ...failed, parked: true }, passed], [own, stray])).toEqual(["another bug", "another bug"]);
   expect(outcomesOf([{ ...failed, parked: true }, passed], [own])).toEqual(["violated", "passed"]);
+});
+
+test("an experiment that fails in another way than before has met another bug, which no parking excuses", () => {
+  expect(outcomesOf([{ ...failed, classes: ["stale read"], parked: true }], [own])).toEqual(["another bug"]);
 });

@@ -12,6 +12,8 @@ import type { Outcome } from "./check.js";
 import { runOnCluster, type CiContext, type ClusterResult } from "./cluster-runs.js";
 
 export interface RepeatedExperiment extends Pick<Experiment, "design"> {
+  /** The classes of the violations that are its bug. */
+  readonly classes: readonly string[];
   /** Whether its failure is expected, and so makes no command red. */
   readonly parked?: boolean;
 }
@@ -57,7 +59,7 @@ export function outcomesIn(
 ): ReadonlyMap<RepeatedExperiment, Outcome> {
   const results = experiments.map((experiment) => ({ experiment, result: kind.outcomeOf(experiment.design, run) }));
   const failures = results.flatMap(({ experiment, result }) =>
-    result.kind === "failed" ? { violation: result.violation, isParked: experiment.parked === true } : [],
+    result.kind === "failed" ? { violation: result.violation, isExpected: experiment.parked === true && isOwn(experiment, result.violation) } : [],
   );
 
   const isAccountedFor = (violation: SeenViolation): boolean =>
@@ -65,16 +67,21 @@ export function outcomesIn(
     failures.some(
       (failure) => failure.violation === violation || kind.explains?.(failure.violation, violation) === true,
     );
-  const isRed = failures.some(({ isParked }) => !isParked);
+  const isRed = failures.some(({ isExpected }) => !isExpected);
   const stray = isRed ? undefined : run.violations?.find((violation) => !isAccountedFor(violation));
 
-  return new Map(results.map(({ experiment, result }) => [experiment, outcomeOf(result, run, stray)]));
+  return new Map(results.map(({ experiment, result }) => [experiment, outcomeOf(experiment, result, run, stray)]));
 }
 
-function outcomeOf(result: ExperimentOutcome, run: ClusterResult, stray: SeenViolation | undefined): Outcome {
+const isOwn = ({ classes }: RepeatedExperiment, violation: SeenViolation): boolean => classes.includes(violation.class);
+
+function outcomeOf(experiment: RepeatedExperiment, result: ExperimentOutcome, run: ClusterResult, stray: SeenViolation | undefined): Outcome {
   const ofRun = { ...(run.report !== undefined && { report: run.report }), runs: 1 };
   if (stray !== undefined) return { kind: "violated", violation: stray, isOtherBug: true, ...ofRun };
-  if (result.kind === "failed") return { kind: "violated", violation: result.violation, ...ofRun };
+  if (result.kind === "failed") {
+    const { violation } = result;
+    return { kind: "violated", violation, ...(!isOwn(experiment, violation) && { isOtherBug: true }), ...ofRun };
+  }
 
   const { outcome } = run;
   const hasVerdict = outcome.kind === "passed" || outcome.kind === "violated";

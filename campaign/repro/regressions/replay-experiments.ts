@@ -10,20 +10,20 @@ import type { Outcome } from "./check.js";
 import type { CiContext } from "./cluster-runs.js";
 import { readExperimentRegression } from "./experiment-regression.js";
 import { readRegression } from "./kinds.js";
-import { repeatExperiments } from "./repeat-experiments.js";
+import { repeatExperiments, type RepeatedExperiment } from "./repeat-experiments.js";
 
-export type StoredExperiment = Pick<Experiment, "kind" | "design" | "title">;
+export type StoredExperiment = Pick<Experiment, "kind" | "design" | "title"> & Pick<RepeatedExperiment, "classes">;
 
 /** Empty if the run has confirmed nothing by itself, or if the regression is of another kind. Throws UsageError. */
 export function experimentsIn(repro: StoredRepro, find?: number): readonly StoredExperiment[] {
   const location = { name: basename(repro.path), folder: repro.path };
   const isRegression = existsSync(join(repro.path, "regression.json"));
   if (find !== undefined || !isRegression || experimentKindOf(readRegression(location).kind) === undefined)
-    return chosenFinds(repro, find === undefined ? undefined : [find]).map(({ experiment }) => experiment);
+    return chosenFinds(repro, find === undefined ? undefined : [find]).map((chosen) => ({ ...chosen.experiment, classes: [chosen.class] }));
 
   // A replay shows the failure of a parked bug like any other.
-  const { kind, design, title } = readExperimentRegression(location);
-  return [{ kind, design, title }];
+  const { kind, design, title, classes } = readExperimentRegression(location);
+  return [{ kind, design, title, classes }];
 }
 
 export async function replayExperiments(plan: Plan, all: readonly StoredExperiment[], context: CiContext) {

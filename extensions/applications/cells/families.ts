@@ -10,7 +10,7 @@ import {
 } from "../../../nemesis/index.js";
 import type { Cell } from "./cell.js";
 
-interface CellsFields {
+export interface CellsFields {
   readonly for_ms: number;
   readonly depth?: number;
   readonly cells?: readonly Cell[];
@@ -34,7 +34,10 @@ const cellsUpTo =
 
 const traits = { weight: 1, fillsRun: true, endsRun: true, needsSteadyLoad: true, choosesTiers: true } as const;
 
+/** These families break the same steps in the same ways, but for many ids at once. */
+const standsFor = ["service-connections", "killed-callers", "outside-failures", "outside-outages", "refused-ids"];
+
 export const familiesOfCells: readonly Family[] = [
-  { name: "matrix", ...traits, precedesSearch: true, draw: cellsUpTo(2) },
+  { name: "matrix", ...traits, precedesSearch: true, standsFor, draw: cellsUpTo(2) },
   { name: "first-depth", ...traits, draw: cellsUpTo(1) },
 ];

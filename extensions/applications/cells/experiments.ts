@@ -1,0 +1,74 @@
+// Tells hunts, regressions and replays how to repeat a cell, and which failures under a steady load a cell explains.
+import type { ExperimentKind, ExperimentOutcome, PlanFields, RunSummary, SeenViolation } from "../../../campaign/index.js";
+import { failuresOf } from "../../../checker/index.js";
+import { plural } from "../../../common/index.js";
+import type { JsonValue } from "../../../history/index.js";
+import { warmUpMs } from "../../../nemesis/index.js";
+import { parseContent } from "../../../plan/index.js";
+import { noRequirements, placesOfExperiment, showsAtOneOf, type Plan } from "../../../run/index.js";
+import { keyOfCell, type Cell } from "./cell.js";
+import type { ListedResult } from "./events.js";
+import { trialOfCells, type CellsFields } from "./families.js";
+import { cellSchema } from "./fault.js";
+import { experimentKind } from "./violations.js";
+
+/** Listed cells end as soon as they are judged. They need this long only if a fix has changed the way, so that all steps of a service stand in. */
+const maxRepeatMs = 600_000;
+
+const cellOf = (design: JsonValue): Cell => parseContent(cellSchema, design, "the design of a cell") as Cell;
+
+/** The plan of a run on the same application that does nothing but these cells. */
+function planOf(recorded: Plan, fields: CellsFields): PlanFields {
+  const { on_violation: _end, requirements_not_asked: _waived, speed: _speed, ...plan } = recorded;
+  // A few ids cannot meet the minimums of a load, and each cell needs its own landed hit anyway.
+  const limits = Object.entries(plan.requirements).filter(([name]) => name.startsWith("max_"));
+
+  return {
+    ...plan,
+    time_limit_ms: fields.for_ms + warmUpMs,
+    nemesis: { name: "matrix", type: "trials", options: plan.nemesis.options, trials: [trialOfCells(fields)] },
+    requirements: { ...noRequirements, ...Object.fromEntries(limits) },
+  };
+}
+
+function outcomeOf(design: JsonValue, run: RunSummary): ExperimentOutcome {
+  const cell = cellOf(design);
+  const listed = (run.reached?.experiments ?? []) as readonly ListedResult[];
+  const result = listed.find((candidate) => keyOfCell(candidate.cell) === keyOfCell(cell));
+  if (result === undefined || result.outcome === "not-tested")
+    return { kind: "missed", why: `no hit has landed at the step of its cell, or at any other of ${cell.hits[0]?.step.caller}` };
+
+  const hitIds = plural(result.landed, "id");
+  if (result.outcome === "passed") {
+    const how = result.is_widened === true ? "its step is gone, so Minos broke all steps of that service" : "its hits have landed";
+    return { kind: "passed", why: `${how}, and none of ${hitIds} has failed` };
+  }
+
+  const violation = violationOf(result, run.violations ?? []);
+  if (violation !== undefined) return { kind: "failed", violation };
+
+  const [suspected] = failuresOf({ unknown: run.unknown ?? [] });
+  return { kind: "missed", why: suspected?.message.replace(/\.$/, "") ?? `${result.failures} of ${hitIds} have failed` };
+}
+
+/** A run lists one violation for all cells with one cause, so that of a cell is the one whose window has its step. */
+function violationOf({ cell, symptom }: ListedResult, violations: readonly SeenViolation[]): SeenViolation | undefined {
+  const alike = violations.filter((violation) => violation.class === symptom?.class);
+  const kind = cell.hits.at(-1)?.step.kind ?? "";
+  const atStep = alike.filter(({ window }) => window?.requests?.includes(kind) === true);
+  const isOnRoute = ({ window }: SeenViolation): boolean => window?.step === symptom?.route;
+  return atStep.find(isOnRoute) ?? atStep[0] ?? alike[0];
+}
+
+const explains = (confirmed: SeenViolation, violation: SeenViolation): boolean =>
+  confirmed.class === violation.class && showsAtOneOf(placesOfExperiment(confirmed), violation);
+
+export const experiments: ExperimentKind = {
+  name: experimentKind,
+  planToRepeat: (plan, designs) => {
+    const cells = new Map(designs.map(cellOf).map((cell) => [keyOfCell(cell), cell]));
+    return planOf(plan, { for_ms: maxRepeatMs, cells: [...cells.values()] });
+  },
+  outcomeOf,
+  explains,
+};
