@@ -113,7 +113,7 @@ async function performAdd(
   const { added, leftOut } = await warnings.gather(() => interruptible(terminal, null, add));
 
   const remaining = `The hunt also has ${plural(otherCount, "unconfirmed find")}, so hunt again after the fix.`;
-  const notes = [...added.flatMap((kept) => kept.notes), ...leftOut, ...(otherCount === 0 ? [] : [remaining])];
+  const notes = [...new Set(added.flatMap((kept) => kept.notes)), ...leftOut, ...(otherCount === 0 ? [] : [remaining])];
   const regressions = added.map(({ folder, regression }) => ({ folder: resolve(folder), regression }));
   const next = commandOfRegression(added[0]?.folder ?? "", { withOthers: true });
   printRows(

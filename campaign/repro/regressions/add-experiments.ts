@@ -53,12 +53,9 @@ export function whyNotAdded({ plan }: StoredRepro, { experiment }: ConfirmedFind
 
 /** A name that tells the bug, and that no regression in `root` has yet. */
 export function freeNameFor({ class: name, window, experiment }: ConfirmedFind, root: string): string {
-  const place = window?.site ?? experiment.title;
-  const text = (place.toLowerCase().includes(name) ? place : `${name} ${place}`).toLowerCase();
-  const words = text.match(/[a-z0-9]+/g) ?? [];
-  const stem = words
-    .reduce((kept, word) => (`${kept}-${word}`.length > maxNameLength ? kept : `${kept}-${word}`), "")
-    .slice(1);
+  const words = `${name} ${window?.site ?? experiment.title}`.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
+  // The last dash ends the last whole word.
+  const stem = `${words}-`.slice(0, maxNameLength).replace(/-+[a-z0-9]*$/, "");
 
   let free = stem;
   for (let number = 2; existsSync(join(root, free)); number += 1) free = `${stem}-${number}`;
@@ -69,7 +66,7 @@ export function freeNameFor({ class: name, window, experiment }: ConfirmedFind, 
 export function draftExperiment(
   repro: Pick<StoredRepro, "plan">,
   find: ConfirmedFind,
-  { folder, park }: Pick<DraftInput, "folder" | "park">,
+  { park }: Pick<DraftInput, "park">,
 ): RegressionDraft {
   const { kind: name, design, title, steps, measured } = find.experiment;
   const site = find.window?.site;
@@ -94,6 +91,6 @@ export function draftExperiment(
     design,
     measured: { ...measured },
   };
-  const notes = describePinnedFields(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`);
+  const notes = describePinnedFields(plan, "the regression's plan.json").map((pin) => `it runs ${pin}`);
   return { file, run: kindToRepeat(name).planToRepeat(plan, [design]), runFile: "plan.json", notes };
 }

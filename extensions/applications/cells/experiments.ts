@@ -25,6 +25,7 @@ function planOf(recorded: Plan, fields: CellsFields): PlanFields {
 
   return {
     ...plan,
+    name: "cells",
     time_limit_ms: fields.for_ms + warmUpMs,
     nemesis: { name: "matrix", type: "trials", options: plan.nemesis.options, trials: [trialOfCells(fields)] },
     requirements: { ...noRequirements, ...Object.fromEntries(limits) },
