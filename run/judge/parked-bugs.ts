@@ -63,7 +63,9 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   const { side_effects: sideEffects = [], documented = false } = bug;
   // Experiments tell two bugs at one request apart, so only the site counts for their violations.
   const isAtPlaceOfBug = (violation: Seen): boolean =>
-    violation.experiment === undefined && bug.classes.includes(violation.class) && showsAtOneOf(bug.places ?? [], violation);
+    violation.experiment === undefined &&
+    bug.classes.includes(violation.class) &&
+    showsAtOneOf(bug.places ?? [], violation);
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
     (matches(signature, violation) || isAtPlaceOfBug(violation)) && (!documented || violation.documented !== undefined);

@@ -59,7 +59,9 @@ export function outcomesIn(
 ): ReadonlyMap<RepeatedExperiment, Outcome> {
   const results = experiments.map((experiment) => ({ experiment, result: kind.outcomeOf(experiment.design, run) }));
   const failures = results.flatMap(({ experiment, result }) =>
-    result.kind === "failed" ? { violation: result.violation, isExpected: experiment.parked === true && isOwn(experiment, result.violation) } : [],
+    result.kind === "failed"
+      ? { violation: result.violation, isExpected: experiment.parked === true && isOwn(experiment, result.violation) }
+      : [],
   );
 
   const isAccountedFor = (violation: SeenViolation): boolean =>
@@ -75,7 +77,12 @@ export function outcomesIn(
 
 const isOwn = ({ classes }: RepeatedExperiment, violation: SeenViolation): boolean => classes.includes(violation.class);
 
-function outcomeOf(experiment: RepeatedExperiment, result: ExperimentOutcome, run: ClusterResult, stray: SeenViolation | undefined): Outcome {
+function outcomeOf(
+  experiment: RepeatedExperiment,
+  result: ExperimentOutcome,
+  run: ClusterResult,
+  stray: SeenViolation | undefined,
+): Outcome {
   const ofRun = { ...(run.report !== undefined && { report: run.report }), runs: 1 };
   if (stray !== undefined) return { kind: "violated", violation: stray, isOtherBug: true, ...ofRun };
   if (result.kind === "failed") {

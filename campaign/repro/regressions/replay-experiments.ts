@@ -19,7 +19,10 @@ export function experimentsIn(repro: StoredRepro, find?: number): readonly Store
   const location = { name: basename(repro.path), folder: repro.path };
   const isRegression = existsSync(join(repro.path, "regression.json"));
   if (find !== undefined || !isRegression || experimentKindOf(readRegression(location).kind) === undefined)
-    return chosenFinds(repro, find === undefined ? undefined : [find]).map((chosen) => ({ ...chosen.experiment, classes: [chosen.class] }));
+    return chosenFinds(repro, find === undefined ? undefined : [find]).map((chosen) => ({
+      ...chosen.experiment,
+      classes: [chosen.class],
+    }));
 
   // A replay shows the failure of a parked bug like any other.
   const { kind, design, title, classes } = readExperimentRegression(location);

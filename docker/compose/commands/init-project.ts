@@ -101,7 +101,8 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
 
 /** The workflow is written even if Docker Compose is missing, so the files are read without it. A damaged one is refused later. */
 function servicesIn(files: readonly string[]): ReadonlySet<string> {
-  const namesIn = (file: string) => Object.keys((parse(readFileSync(file, "utf8"), { logLevel: "error" }) as { services: object }).services);
+  const namesIn = (file: string) =>
+    Object.keys((parse(readFileSync(file, "utf8"), { logLevel: "error" }) as { services: object }).services);
   return new Set(files.flatMap((file) => orElse([], () => namesIn(file))));
 }
 

@@ -14,11 +14,18 @@ const scalar = (text: string): string => stringify(text, { lineWidth: 0 }).trimE
 /** What a pull request gets beside the regressions. A search draws other faults each time, and may blame a change for an old bug. */
 const hunts = {
   search: { purpose: "hunts for new bugs in the system", options: "--budget 5m" },
-  firstDepth: { purpose: "breaks each step of an id once, in the application", options: "--nemesis first-depth --seed 1 --budget 5m" },
+  firstDepth: {
+    purpose: "breaks each step of an id once, in the application",
+    options: "--nemesis first-depth --seed 1 --budget 5m",
+  },
 };
 
 /** The path of the workflow from the project's folder `directory`, and its text. */
-export function workflowFor(directory: string, setUp: SetUpSteps, hunt: keyof typeof hunts): readonly [path: string, text: string] {
+export function workflowFor(
+  directory: string,
+  setUp: SetUpSteps,
+  hunt: keyof typeof hunts,
+): readonly [path: string, text: string] {
   const root = repositoryRootOf(directory) ?? directory;
   const fromRoot = (path: string): string => relative(root, path).split(sep).join("/") || ".";
   const folder = fromRoot(directory);

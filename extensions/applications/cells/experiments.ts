@@ -1,5 +1,11 @@
 // Tells hunts, regressions and replays how to repeat a cell, and which failures under a steady load a cell explains.
-import type { ExperimentKind, ExperimentOutcome, PlanFields, RunSummary, SeenViolation } from "../../../campaign/index.js";
+import type {
+  ExperimentKind,
+  ExperimentOutcome,
+  PlanFields,
+  RunSummary,
+  SeenViolation,
+} from "../../../campaign/index.js";
 import { failuresOf } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
@@ -37,11 +43,17 @@ function outcomeOf(design: JsonValue, run: RunSummary): ExperimentOutcome {
   const listed = (run.reached?.experiments ?? []) as readonly ListedResult[];
   const result = listed.find((candidate) => keyOfCell(candidate.cell) === keyOfCell(cell));
   if (result === undefined || result.outcome === "not-tested")
-    return { kind: "missed", why: `no hit has landed at the step of its cell, or at any other of ${cell.hits[0]?.step.caller}` };
+    return {
+      kind: "missed",
+      why: `no hit has landed at the step of its cell, or at any other of ${cell.hits[0]?.step.caller}`,
+    };
 
   const hitIds = plural(result.landed, "id");
   if (result.outcome === "passed") {
-    const how = result.is_widened === true ? "its step is gone, so Minos broke all steps of that service" : "its hits have landed";
+    const how =
+      result.is_widened === true
+        ? "its step is gone, so Minos broke all steps of that service"
+        : "its hits have landed";
     return { kind: "passed", why: `${how}, and none of ${hitIds} has failed` };
   }
 
@@ -49,7 +61,10 @@ function outcomeOf(design: JsonValue, run: RunSummary): ExperimentOutcome {
   if (violation !== undefined) return { kind: "failed", violation };
 
   const [suspected] = failuresOf({ unknown: run.unknown ?? [] });
-  return { kind: "missed", why: suspected?.message.replace(/\.$/, "") ?? `${result.failures} of ${hitIds} have failed` };
+  return {
+    kind: "missed",
+    why: suspected?.message.replace(/\.$/, "") ?? `${result.failures} of ${hitIds} have failed`,
+  };
 }
 
 /** A run lists one violation for all cells with one cause, so that of a cell is the one whose window has its step. */

@@ -222,7 +222,14 @@ export const effectsAwaited = defineEvent<EffectsAwaited>({
 export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }>({
   what: "losses-located",
   detail: object<{ readonly sites: readonly LossSite[] }>({
-    sites: listOf(object<LossSite>({ site: optional(isString), step: optional(isString), request: optional(isString), ids: listOf(isString) })),
+    sites: listOf(
+      object<LossSite>({
+        site: optional(isString),
+        step: optional(isString),
+        request: optional(isString),
+        ids: listOf(isString),
+      }),
+    ),
   }),
   mark: () => "none",
 });

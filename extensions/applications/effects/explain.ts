@@ -240,7 +240,11 @@ export class Explainer {
 
     const site = siteOfDuplicate(this.effects, submission, first.call, second.call);
     const step = second.call?.route;
-    const window = { ...windowOfDuplicate(ofRoute, submission, seenNs, this.events), ...(site !== null && { site }), ...(step !== undefined && { step }) };
+    const window = {
+      ...windowOfDuplicate(ofRoute, submission, seenNs, this.events),
+      ...(site !== null && { site }),
+      ...(step !== undefined && { step }),
+    };
     return { ...violation, window: atBrokenRequest(window, ofRoute, submission, seenNs, this.events) };
   }
 

@@ -207,7 +207,9 @@ test("a run that has waited in vain gets the event with the sites of its losses"
 
   const made = await eventsOfDamage(historyOf(submits, [...events, wait]), { storedRequests: async () => requests });
 
-  expect(made).toEqual([lossesLocated.of({ sites: [{ site: "at a failed POST /charges", step: "POST /charges", ids: ["1100000010"] }] })]);
+  expect(made).toEqual([
+    lossesLocated.of({ sites: [{ site: "at a failed POST /charges", step: "POST /charges", ids: ["1100000010"] }] }),
+  ]);
 });
 
 /** The first site of each of three runs of one hunt, which all lose their ids in these ways. */

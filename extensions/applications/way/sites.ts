@@ -207,7 +207,11 @@ function unreleasedStepOf(
 
 type Site = Omit<LossSite, "ids">;
 
-const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, step: step.kind, ...(!isCall(step) && { request: step.kind }) });
+const siteAt = (step: UsualStep): Site => ({
+  site: `at ${step.kind}`,
+  step: step.kind,
+  ...(!isCall(step) && { request: step.kind }),
+});
 const siteBefore = ({ kind }: Pick<UsualStep, "kind">): Site => ({ site: `before ${kind}`, step: kind });
 
 /** The possible sites of an id, the likeliest first. None if it has made all the usual steps. */
@@ -220,7 +224,8 @@ function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readon
   if (lastTry === undefined) return [siteAt(lacking)];
 
   const failedCall = failedCallOf(lastTry, visits);
-  const ofFailedCall = failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}`, step: failedCall.kind }];
+  const ofFailedCall =
+    failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}`, step: failedCall.kind }];
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
   // Once another service has tried the next step, the id no longer depends on the node that has handed it over.
