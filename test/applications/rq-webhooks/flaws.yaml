@@ -8,7 +8,7 @@ repeats-insert:
 drops-refused:
   mistake: The sender for the older kind of receivers takes each status of error for a final rejection.
   provoked_by: a refused or throttled call
-  only: on the branch of every fourth row
+  only: on a branch that a quarter of the ids take
   symptom: lost
   guilty:
     - { service: worker, request: "POST /legacy" }

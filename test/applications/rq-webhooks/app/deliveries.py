@@ -1,6 +1,7 @@
 """The job that delivers an event. A failed job is not repeated by RQ, but by the sweeper once its lease has ended."""
 import json
 import os
+import zlib
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
@@ -31,7 +32,7 @@ def send_as_form(event, invoice):
 
 
 def deliver(event):
-    # A quarter of the events goes to receivers of the older kind, which take only forms.
-    sender = send_as_form if event % 4 == 0 else send
     for (invoice,) in query(TAKE, event):
+        # A quarter of the invoices goes to receivers of the older kind, which take only forms.
+        sender = send_as_form if zlib.crc32(str(invoice).encode()) % 4 == 0 else send
         query("UPDATE events SET state = %s WHERE id = %s", sender(event, invoice), event)
