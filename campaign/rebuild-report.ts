@@ -1,13 +1,15 @@
 // Builds the report of a stored run again from its files. If the verdict is missing, damaged or about another history,
 // the history is judged again for the report. `verdict.json` is never replaced, because it may hold a violation that no
 // history shows, such as a crash.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { composeValidity, type Verdict } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
+import { fromHere } from "../common/index.js";
 import type { HistoryDocument } from "../history/index.js";
-import { writeReport, type ReportInput } from "../reports/index.js";
-import { judgeDocument, reportSubjectOf, rerunLine } from "../plan/index.js";
+import { gatherFaults, writeReport, type ReportInput } from "../reports/index.js";
+import { judgeDocument, nextCommandsOf, reportSubjectOf, rerunLine, rerunOfStored } from "../plan/index.js";
 import {
   DamagedFile,
   orDamage,
@@ -41,10 +43,10 @@ const sampleSchema = v.object({
   status: v.nullable(v.object({ groups: v.array(v.object({ group: v.number(), members: v.array(v.string()) })) })),
 });
 
-/** Writes the report, and returns its data, from which the caller may draw further diagrams. Throws DamagedFile. */
-export function rebuildReport(directory: RunDirectory): StoredReport {
+/** Writes the report to `page`, and returns its data, from which the caller may draw diagrams. Throws DamagedFile. */
+export function rebuildReport(directory: RunDirectory, page = directory.reportFile): StoredReport {
   const input = readReport(directory);
-  writeReport(directory.reportFile, input);
+  writeReport(page, input);
   return input;
 }
 
@@ -57,9 +59,14 @@ export function readReport(directory: RunDirectory): StoredReport {
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief) : stored;
 
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
-  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.provenance, directory.planFile);
+  const { provenance = null, virtual_time: isVirtual = false } = environment instanceof DamagedFile ? {} : environment;
+  const rerun = existsSync(directory.replayFile)
+    ? rerunOfStored(fromHere(directory.path))
+    : rerunLine(plan, provenance, directory.planFile);
+  const hadFaults = gatherFaults(document.packed.others).some(({ state }) => state !== "skipped");
+  const next = nextCommandsOf(plan, { verdict, directory, hadFaults, isVirtual });
   const samples = readStatuses(directory);
-  const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
+  const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun, next });
   return { ...input, events: document.packed.events, document, plan, subject: reportSubjectOf(plan), judgedAgain };
 }
 

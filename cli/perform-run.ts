@@ -10,7 +10,7 @@ import {
   progressLine,
   readStoredHistory,
   runWith,
-  readJsonLines,
+  type EndedRun,
   type ExitCode,
   type Plan,
   type Run,
@@ -22,18 +22,19 @@ import {
   type RunOptions,
 } from "../run/index.js";
 import {
-  commandOnFile,
   leftoverNotes,
   controlLine,
+  nextCommandsOf,
   rerunLine,
+  shrinkCommandOf,
   sourceOf,
   systemLabelOf,
   type PreparedRun,
   assertTerminates,
 } from "../plan/index.js";
-import { failuresOf, faultSpans } from "../checker/index.js";
+import { failuresOf } from "../checker/index.js";
 import { fromHere, plural } from "../common/index.js";
-import { type HistoryEvent, type Operation, type ReadonlyList } from "../history/index.js";
+import { type Operation, type ReadonlyList } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible, keepResultFromSignals } from "./interrupt.js";
@@ -129,8 +130,10 @@ export async function performRun(
     // options that the user has given. `memory` is the file of --crash-point-file.
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
+    const next = async (ended: EndedRun) =>
+      nextCommandsOf(plan, ended, ended.verdict.valid === false ? await controlLine(plan, provenance) : undefined);
     const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs), notes);
-    const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
+    const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun, next };
     const result = await runWith(aroundJudging, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a
     // result.
@@ -151,27 +154,14 @@ export async function runAndPrint(
   const { verdict, directory } = result;
   if (options.explain === true) explain(result, terminal);
 
-  // A violation that the run has confirmed by an experiment needs no shrinking.
-  const isConfirmed = verdict.violations.some(({ experiment }) => experiment !== undefined);
-  const end = {
-    verdict,
-    system: systemLabelOf(prepared.plan),
-    storyParts: result.storyParts,
-    faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
-    directory: fromHere(directory.path),
-    report: fromHere(directory.reportFile),
-    again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
-    shrink: commandOnFile(isConfirmed ? "minos ci add" : "minos shrink", fromHere(directory.path), prepared.plan),
-    control: verdict.valid === false ? await controlLine(prepared.plan, prepared.provenance) : undefined,
-    isSimulated: prepared.on.isVirtual === true,
-    source: sourceOf(prepared.plan),
-  };
+  const end = { ...result, system: systemLabelOf(prepared.plan), report: fromHere(directory.reportFile) };
+  const canShrink = failuresOf(verdict).length > 0 && prepared.on.isVirtual !== true;
 
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
     system: end.system,
-    ...(failuresOf(verdict).length > 0 && !end.isSimulated && { shrink: end.shrink }),
+    ...(canShrink && { shrink: shrinkCommandOf(prepared.plan, result) }),
     machine: result.machine,
     figures: figuresOf(verdict),
   });
@@ -186,7 +176,7 @@ export async function runAndPrint(
     summary,
     violations,
     report: end.report,
-    again: end.again,
+    again: result.summary.commands[0].command,
   };
   const plainLines = endOfRun(end, createColors(false));
   terminal.results(resultsOfRun(prepared.plan, { ...outcome, not_tested: verdict.notTested ?? [] }, plainLines));

@@ -1,12 +1,13 @@
 // Tests the closing lines of a run, for each verdict.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
-import { unknownReason, reasonWithEvidence, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
+import { unknownReason, reasonWithEvidence, type Verdict, type Violation } from "../checker/index.js";
+import { summaryOf, type SummaryInput } from "../reports/summary.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 
 const kinds = ["kill", "kill", "partition", "pause", "packet-duplicate", "clock-strobe", "bandwidth", "limit-data"];
-const faults = kinds.map((kind, fault) => ({ fault, kind, confirmedOn: 1 }) as unknown as FaultSpan);
+const faults = kinds.map((kind) => ({ kind, state: "confirmed" }) as const);
 const valid: Verdict = {
   version: 3,
   valid: true,
@@ -34,17 +35,12 @@ const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
 const noStory = { outcome: [], circumstances: [], advice: [], remarks: [] };
 
-function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
-  const paths = { directory: "results/latest", report: "results/latest/report.html", again: "minos run --seed 3" };
-  const end = {
-    verdict: { ...valid, notTested, ...verdict },
-    system: "compose.yaml",
-    storyParts: noStory,
-    faults,
-    ...paths,
-    isSimulated: false,
-    ...more,
-  };
+type Circumstances = Partial<Pick<EndOfRun, "storyParts"> & Pick<SummaryInput, "faults" | "next">>;
+
+function said(changed: Partial<Verdict>, { storyParts = noStory, ...more }: Circumstances = {}): readonly string[] {
+  const verdict = { ...valid, notTested, ...changed };
+  const summary = summaryOf({ verdict, faults, rerun: "minos run --seed 3", ...more });
+  const end = { verdict, summary, storyParts, system: "compose.yaml", report: "results/latest/report.html" };
   return endOfRun(end, createColors(false));
 }
 
@@ -114,7 +110,12 @@ test("a violation tells what broke, then the faults, and ends with the report an
     circumstances: ["Minos paused n1 for 3.00 s."],
   };
 
-  expect(said(broken, { storyParts, shrink: "minos shrink results/latest" })).toEqual([
+  const next = [
+    { label: "inspect", command: "minos logs results/latest --around violation" },
+    { label: "next", command: "minos shrink results/latest" },
+  ] as const;
+
+  expect(said(broken, { storyParts, next })).toEqual([
     '✗ VIOLATION  stale read (key "k3")',
     "             n1 returned an old value of k3. A write through n2 had replaced",
     "             that value 2.00 s before.",
@@ -126,28 +127,12 @@ test("a violation tells what broke, then the faults, and ends with the report an
     "inspect      minos logs results/latest --around violation",
     "next         minos shrink results/latest",
   ]);
-  expect(said(broken, { isSimulated: true }).at(-1)).toBe("next         minos trace results/latest");
 });
 
 test("the title of a double charge names no key, because the key has no part in it", () => {
   const violation = { class: "duplicate effect", key: "k2", message: "It was charged twice." } as Violation;
 
   expect(said({ valid: false, violations: [violation] })[0]).toBe("✗ VIOLATION  duplicate effect");
-});
-
-test("only a real run with a violation and faults points to minos shrink", () => {
-  const broken = {
-    valid: false,
-    violations: [{ class: "crash", key: null, message: "n1 has ended." } as Violation],
-  } as const;
-  const shrink = "minos shrink results/latest";
-  expect(said(broken, { shrink })).toContain(`next         ${shrink}`);
-  const others = [
-    said({}, { shrink }),
-    said(broken, { shrink, isSimulated: true }),
-    said(broken, { shrink, faults: [] }),
-  ];
-  expect(others.join()).not.toContain(shrink);
 });
 
 test("a documented violation names its source, and the violations that the source does not explain", () => {

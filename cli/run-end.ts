@@ -1,7 +1,7 @@
 // Formats the closing lines of a run. They begin with the verdict, and end with the report and the commands. In between,
 // a valid run says what it has not tested, a violation tells what broke and then the faults, and an unknown run says why
 // and what to change.
-import { describeKnown, knownBugsIn, quoted, type SystemSource } from "../run/index.js";
+import { describeKnown, knownBugsIn } from "../run/index.js";
 import { plural } from "../common/index.js";
 import {
   adviceLines,
@@ -11,44 +11,29 @@ import {
   formatErrors,
   groupBy,
   withoutSymptoms,
-  type FaultSpan,
   type Verdict,
 } from "../checker/index.js";
 import { speedText } from "../history/index.js";
-import { describeFurtherViolations, figuresOf, meaningOf, ownerSentences, type StoryParts } from "../reports/index.js";
+import { figuresOf, ownerSentences, type ReportSummary, type StoryParts } from "../reports/index.js";
 import { folded, stepLines, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
-import { headLines, violationTitle } from "./verdict-text.js";
+import { headLines } from "./verdict-text.js";
 
 export interface EndOfRun {
   readonly verdict: Verdict;
+  readonly summary: ReportSummary;
   /** What was tested. */
   readonly system: string;
   /** The story of the first violation. */
   readonly storyParts: StoryParts;
-  readonly faults: readonly FaultSpan[];
-  /** The path of the run's folder. */
-  readonly directory: string;
   /** The path of the run's HTML report. */
   readonly report: string;
-  /** The command that repeats the run. */
-  readonly again: string;
-  /** The command that looks for the faults that a violation needs. */
-  readonly shrink?: string;
-  /**
-   * The command for a control experiment: the same run with the client that Minos has for the system. If that run is
-   * valid, the user's client is the likely cause of the violation.
-   */
-  readonly control?: string | undefined;
-  readonly isSimulated: boolean;
-  /** Whether the system has logs or a trace, which decides the command that inspects a violation. */
-  readonly source?: Pick<SystemSource, "hasLogs" | "tracesMessages">;
 }
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
-  const { verdict, system, report, again } = end;
-  const hasFailure = verdict.valid === false || (verdict.valid !== true && failuresOf(verdict).length > 0);
+  const { verdict, summary, system, report } = end;
+  const hasFailure = verdict.valid === false || summary.violations.listed > 0;
 
   let lines: readonly string[];
   if (verdict.valid === true) lines = validLines(end, colors);
@@ -57,14 +42,12 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
 
   // The story of a violation has the speed, and figures would only distract from it.
   const details = verdict.valid === false ? warningLines(verdict) : [...speedLines(verdict), ...checkerLines(verdict)];
-  const commands = hasFailure ? commandsAfterViolation(end) : [];
   return [
     ...lines,
     ...details,
     ...folded("system", system),
     labelled("report", report),
-    labelled("rerun", again),
-    ...commands,
+    ...summary.commands.map(({ label, command }) => labelled(label, command)),
   ];
 }
 
@@ -85,10 +68,10 @@ function checkerLines(verdict: Verdict): readonly string[] {
 const warningLines = ({ checkers }: Verdict): readonly string[] =>
   checkers.flatMap(({ warnings = [] }) => warnings).flatMap((message) => folded("warning", message));
 
-function validLines({ verdict, faults }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
+function validLines({ verdict, summary }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   return [
-    ...headLines(verdict, meaningOf(verdict), colors),
-    ...folded("stats", statsText(verdict, faults)),
+    ...headLines(verdict, summary.headline, colors),
+    ...folded("stats", statsText(summary)),
     ...notTestedLines(verdict),
   ];
 }
@@ -105,21 +88,20 @@ const foldedIfAny = (label: string, sentences: readonly string[]): readonly stri
 
 /** The first violation of a run: its name, what broke, the faults before that, and what else a reader should know. */
 export function storyLines(
-  { verdict, storyParts }: Pick<EndOfRun, "verdict" | "storyParts">,
+  { verdict, summary, storyParts }: Pick<EndOfRun, "verdict" | "summary" | "storyParts">,
   colors: Terminal["colors"],
 ): readonly string[] {
   const { outcome, circumstances, advice, remarks } = storyParts;
   const [first] = failuresOf(verdict);
-  const title = first === undefined ? verdict.summary : violationTitle(first);
   // A run has no story if its report could not be written.
   const whatBroke = outcome.length === 0 && first !== undefined ? [first.message] : outcome;
 
   return [
-    ...headLines(verdict, title, colors),
+    ...headLines(verdict, summary.headline, colors),
     ...foldedIfAny("", whatBroke),
     ...(first?.experiment === undefined ? foldedIfAny("faults", circumstances) : stepLines(first.experiment.steps)),
     ...foldedIfAny("advice", advice),
-    ...foldedIfAny("note", [...remarks, ...describeFurtherViolations(verdict)]),
+    ...foldedIfAny("note", [...remarks, ...summary.violations.notes]),
   ];
 }
 
@@ -135,25 +117,6 @@ function violationLines(end: EndOfRun, colors: Terminal["colors"]): readonly str
     ...documentedLines(verdict),
     ...(first?.known === undefined ? [] : describeKnown(verdict.violations)).flatMap((text) => folded("known", text)),
   ];
-}
-
-/** The faults of a real run are only suspects, so its next step is to shrink it. Any other run can only be inspected. */
-function commandsAfterViolation(end: EndOfRun): readonly string[] {
-  const { faults, shrink, control, isSimulated } = end;
-  const ofControl = control === undefined ? [] : [labelled("control", control)];
-
-  const hadFaults = faults.some(({ requested }) => requested !== null);
-  if (shrink === undefined || isSimulated || !hadFaults) return [...ofControl, labelled("next", inspectCommand(end))];
-  return [...ofControl, labelled("inspect", inspectCommand(end)), labelled("next", shrink)];
-}
-
-/** The command that best shows what led to the violation. */
-function inspectCommand({ verdict, directory, isSimulated, source }: EndOfRun): string {
-  const folder = quoted(directory);
-  // The messages between nodes explain a wrong answer, but a crash is explained by the log.
-  const isCrash = verdict.violations[0]?.class === "crash";
-  if (isSimulated || (source?.tracesMessages && !isCrash)) return `minos trace ${folder}`;
-  return source?.hasLogs === false ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
 }
 
 /**
@@ -177,7 +140,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
  * The lines for an unknown verdict. Its reasons are grouped by cause, and each cause gets one line, so that many
  * reasons of one cause do not push another cause out. The report has all reasons.
  */
-function unknownLines({ verdict, faults }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
+function unknownLines({ verdict, summary }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const causes: { readonly why: string; readonly next: string }[] = [];
   for (const [reason, ...alike] of groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {
     if (reason === undefined) continue;
@@ -187,21 +150,19 @@ function unknownLines({ verdict, faults }: EndOfRun, colors: Terminal["colors"])
 
   const [first, ...others] = causes;
   return [
-    ...headLines(verdict, meaningOf(verdict), colors),
+    ...headLines(verdict, summary.headline, colors),
     ...(verdict.owner === undefined ? [] : folded("problem", ownerSentences[verdict.owner])),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
     ...others.flatMap(({ why }) => folded("also", why)),
     ...[...knownBugsIn(verdict.unknown)].flatMap((bug) => folded("known", bug)),
-    ...folded("stats", statsText(verdict, faults)),
+    ...folded("stats", statsText(summary)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
   ];
 }
 
 /** Counts the operations by outcome, and the faults that took effect by kind. */
-function statsText({ counts }: Verdict, faults: readonly FaultSpan[]): string {
-  const byKind = new Map<string, number>();
-  for (const { kind, confirmedOn } of faults) if (confirmedOn !== null) byKind.set(kind, (byKind.get(kind) ?? 0) + 1);
-  const kinds = [...byKind].map(([kind, count]) => (count === 1 ? kind : `${kind} ×${count}`));
+function statsText({ counts, faults }: ReportSummary): string {
+  const kinds = faults.kinds.map(({ kind, confirmed }) => (confirmed === 1 ? kind : `${kind} ×${confirmed}`));
 
   const { operations, ok, fail, info } = counts;
   const load = `${plural(operations, "operation")} (${ok} ok, ${fail} failed, ${info} info)`;

@@ -1,17 +1,16 @@
 // Formats a verdict in detail, for `minos check`, `minos replay` and --explain, and as the document of --json.
 // run-end.ts has the shorter form with which a run ends.
-import { asWritten } from "../history/index.js";
 import { installedSelfTest, type Run } from "../run/index.js";
 import { plural, installedExtensions } from "../common/index.js";
+import { describeMeasure, setupWarningsOf, type MeasureBound, type MeasureId, type Verdict } from "../checker/index.js";
 import {
-  describeMeasure,
-  setupWarningsOf,
-  type MeasureBound,
-  type MeasureId,
-  type Verdict,
-  type Violation,
-} from "../checker/index.js";
-import { isAboutKey, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
+  examplesNoteOf,
+  isolationOf,
+  meaningOf,
+  ownerSentences,
+  stillHolding,
+  violationTitle,
+} from "../reports/index.js";
 import { folded, wrappingResults } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
 import type { CliExtension, VerdictText } from "./extension.js";
@@ -44,7 +43,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   const hasViolations = verdict.violations.length > 0;
   const lines = [
     ...(hasViolations ? violationLines(verdict, texts, colors) : headLines(verdict, meaningOf(verdict), colors)),
-    ...stillHolding(verdict).flatMap((sentence) => folded("note", sentence)),
+    ...[...examplesNoteOf(verdict), ...stillHolding(verdict)].flatMap((sentence) => folded("note", sentence)),
     // Next to a violation, the reasons why parts of the run are unknown would only distract. The verdict file keeps them.
     ...(verdict.valid === false ? [] : reasonLines(verdict, advice)),
     ...allowed.flatMap((anomaly) =>
@@ -82,18 +81,6 @@ function reasonLines({ unknown, owner }: Verdict, advice: string | undefined): r
     ...(owner === undefined ? [] : folded("problem", ownerSentences[owner])),
     ...(advice === undefined ? [] : folded("advice", advice)),
   ];
-}
-
-/**
- * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
- */
-export function violationTitle(violation: Violation): string {
-  const { key, counterexample } = violation;
-  const name = violation.name ?? violation.class;
-  const anomalyName = counterexample?.name ?? name;
-
-  if (anomalyName !== name) return `${anomalyName} (${violation.class})`;
-  return isAboutKey(violation) ? `${name} (key ${asWritten(key)})` : name;
 }
 
 /**
@@ -158,6 +145,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     valid: verdict.valid,
     consistency: verdict.consistency,
     summary: verdict.summary,
+    report_summary: result.summary,
     story: result.story,
     notes: result.notes,
     promise: result.storyParts.promise,

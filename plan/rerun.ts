@@ -1,9 +1,11 @@
 // Builds the command that repeats a run. That command should be as short as the one that the user typed, so it names
 // only the options that the user chose. For that, a run keeps its *provenance*: the origin of each value of its plan.
-import { relative } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, relative } from "node:path";
 import { orElse } from "../common/index.js";
 import {
   quoted,
+  runDirectoryAt,
   runOptions,
   type OptionName,
   type OptionValue,
@@ -147,8 +149,12 @@ const canRepeatWithFlags = (provenance: Provenance | null): provenance is Proven
 /** The command that repeats the stored run in this folder. */
 export function rerunOfStored(folder: string): string {
   const planFile = `${folder}/plan.json`;
+  const replayFile = `${folder}/${basename(runDirectoryAt(folder).replayFile)}`;
   try {
-    return commandOnFile("minos run --plan", planFile, readPlanFields(planFile));
+    const plan = readPlanFields(planFile);
+    return existsSync(replayFile)
+      ? commandOnFile("minos replay", replayFile, plan)
+      : commandOnFile("minos run --plan", planFile, plan);
   } catch {
     // The plan cannot be read. The user learns why by running the command.
     return `minos run --plan ${quoted(planFile)}`;

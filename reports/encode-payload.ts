@@ -11,10 +11,11 @@ import { pairEvents, type OperationEvents } from "./encoding/columns.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
 import { writeLinearization, type KeyPositions } from "./encoding/linearizations.js";
 import type { NodeLog } from "./logs/table.js";
-import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
+import { gatherNodes, progressAt, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
-import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
+import { isRecorded, payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
 import type { PanelRecord, Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
+import { summaryOf, withGapsOf, type OfferedCommand } from "./summary.js";
 import { installedExtensions } from "../common/index.js";
 import type { PanelInput, ReportsExtension } from "./extension.js";
 
@@ -44,6 +45,8 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   readonly trace?: TraceDocument;
   /** The command line that repeats this run. */
   readonly rerun: string;
+  /** The commands that the run offers beside that one. */
+  readonly next?: readonly OfferedCommand[];
 }
 
 /** A report's input whose events may be a generator, or have been compressed during the run (`PackedHistory`). */
@@ -102,11 +105,12 @@ function splitVerdict(
   positions: KeyPositions,
 ): { verdict: PayloadVerdict; linearizations: Uint8Array } {
   const writer = new ByteWriter();
+  const withGaps = withGapsOf(verdict);
   const checkers = verdict.checkers.map((checker) => ({
     ...checker,
     keys: (checker.keys ?? []).map((key) => {
       writeLinearization(writer, key.linearization, positions);
-      return { ...key, linearization: null };
+      return { ...withGaps(key), linearization: null };
     }),
   }));
   const strength = verdict.strength.map((measure) => ({
@@ -143,6 +147,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     subject: input.subject,
     environment: (input.environment ?? null) as JsonValue,
     verdict,
+    summary: summaryOf({ ...input, faults, isRecorded: isRecorded(plan) }),
     rerun: input.rerun,
     run: {
       id: header?.run ?? plan.name,
@@ -158,6 +163,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     faults,
     groups,
     nodes: gatherNodes(samples),
+    progressAtViolation: progressAt(input.trace, verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs),
     marks: gatherMarks(otherEvents),
     exact,
     panels: panelsOf({ ...input, others: otherEvents, operations, faults, groups }),

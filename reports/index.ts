@@ -10,16 +10,18 @@ export { issueParagraphs, markdownList } from "./issue.js";
 export { drawPicture } from "./picture/picture.js";
 export { findChromium, writePng } from "./picture/png.js";
 export {
-  describeFurtherViolations,
+  examplesNoteOf,
   figuresOf,
   isolationOf,
   meaningOf,
   nameOf,
-  isAboutKey,
   ownerSentences,
   stillHolding,
   systemOfPlan,
+  violationTitle,
 } from "./verdict-labels.js";
+export { gatherFaults } from "./gather.js";
+export { summaryOf, type OfferedCommand, type ReportSummary } from "./summary.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { FaultRecord, GroupRecord, ReportPlan, ReportSubject } from "./payload.js";
 export { decodeReport } from "./decode-report.js";

@@ -3,7 +3,7 @@
 // was "silent", that is, did not answer the poll.
 import { ReasonTally, type CountedReason } from "../history/index.js";
 import { groupBy } from "../checker/index.js";
-import type { StatusSample } from "../cluster/index.js";
+import type { StatusSample, TraceDocument, TracedState } from "../cluster/index.js";
 import { byName } from "./order.js";
 
 /** The fields of a line in `nodes/<n>/status.jsonl` that the report needs. */
@@ -26,6 +26,36 @@ export interface NodeSeries {
   /** Percent of one processor since the previous sample, or null if not measured. */
   readonly cpuPercent: readonly (number | null)[] | null;
   readonly memoryMb: readonly (number | null)[] | null;
+}
+
+/** How far the running nodes had got at one moment. A trace says that exactly, while the last poll may be well before. */
+export interface TracedProgress {
+  readonly timeNs: number;
+  readonly nodes: readonly { readonly node: string; readonly decided: number; readonly behind: number }[];
+}
+
+/** Null without a trace or a time, and if the trace has no states by then. */
+export function progressAt(trace: TraceDocument | undefined, timeNs: number | null | undefined): TracedProgress | null {
+  if (trace === undefined || timeNs == null) return null;
+
+  const states = new Map<string, TracedState>();
+  const mostByGroup = new Map<number, number>();
+  for (const event of trace.events) {
+    if (event.time_ns > timeNs) break;
+    if (event.what === "crash" && event.node !== null) states.delete(event.node);
+    if (event.what !== "state" || event.node === null) continue;
+
+    const { group, decided } = event.state;
+    states.set(event.node, event.state);
+    mostByGroup.set(group, Math.max(decided, mostByGroup.get(group) ?? 0));
+  }
+
+  const nodes = [...states].map(([node, { group, decided }]) => ({
+    node,
+    decided,
+    behind: (mostByGroup.get(group) ?? 0) - decided,
+  }));
+  return nodes.length === 0 ? null : { timeNs, nodes };
 }
 
 const targetSampleCount = 400;

@@ -18,9 +18,10 @@ import type {
 import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { StoredSchedule } from "../nemesis/index.js";
 import type { Dictionaries } from "./encoding/columns.js";
-import type { NodeSeries } from "./nodes.js";
+import type { NodeSeries, TracedProgress } from "./nodes.js";
+import type { ReportSummary } from "./summary.js";
 
-export const payloadVersion = 7;
+export const payloadVersion = 8;
 /**
  * The ids of the script elements that carry the payload, the story of its violation, and the logs of its nodes. The
  * logs may be larger than all the rest, so the page unpacks them only after it has appeared.
@@ -208,6 +209,7 @@ export interface Payload {
   /** The content of the run's `environment.json`: versions, hashes and options. */
   readonly environment: JsonValue;
   readonly verdict: PayloadVerdict;
+  readonly summary: ReportSummary;
   /** The command line that repeats the run. */
   readonly rerun: string;
   /** Facts from the header of the history. */
@@ -230,6 +232,8 @@ export interface Payload {
   readonly faults: readonly FaultRecord[];
   readonly groups: readonly GroupRecord[];
   readonly nodes: readonly NodeSeries[];
+  /** Null unless the run has a violation, and a trace with the states of its nodes. */
+  readonly progressAtViolation: TracedProgress | null;
   readonly marks: readonly MarkRecord[];
   /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];

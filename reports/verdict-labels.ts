@@ -1,5 +1,6 @@
 // The words and signs for verdicts. The report, the pictures and the terminal share them, so that all say the same.
 import type { CheckerResult, Owner, UnknownReason, Verdict, Violation } from "../checker/index.js";
+import { asWritten } from "../history/canonical.js";
 import type { ReportPlan } from "./payload.js";
 
 /** The headline for each reason of an unknown verdict. */
@@ -57,6 +58,27 @@ export const isAboutKey = (violation: Violation): boolean =>
   violation.key !== null && !classesOfOneId.has(violation.class);
 
 /**
+ * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
+ */
+export function violationTitle(violation: Violation): string {
+  const { key, counterexample } = violation;
+  const name = violation.name ?? violation.class;
+  const anomalyName = counterexample?.name ?? name;
+
+  if (anomalyName !== name) return `${anomalyName} (${violation.class})`;
+  return isAboutKey(violation) ? `${name} (key ${asWritten(key)})` : name;
+}
+
+/**
+ * Says that the anomalies of transactions are examples. Their checker keeps one of each kind, and stops looking once it
+ * has decided the levels.
+ */
+export const examplesNoteOf = ({ violations }: Pick<Verdict, "violations">): readonly string[] =>
+  violations.some(({ counterexample }) => counterexample !== undefined)
+    ? ["Minos shows one example of each anomaly that it met while it judged the levels. The history may have more."]
+    : [];
+
+/**
  * Sentences about the violations after the first one. A known bug that explains only some of those is named together
  * with them, so that nobody takes it for the explanation of the first.
  */
@@ -64,7 +86,7 @@ export function describeFurtherViolations({ violations }: Pick<Verdict, "violati
   const [first, ...others] = violations;
   // A violation with a count has already said how many of its class there are.
   const further = others.filter((other) => first?.count === undefined || other.class !== first.class);
-  if (first === undefined || further.length === 0) return [];
+  if (first === undefined || further.length === 0) return examplesNoteOf({ violations });
 
   const amount = further.length === 1 ? "one more violation" : `${further.length} more violations`;
   const summary = `The run has ${amount}: ${[...new Set(further.map(nameOf))].join(", ")}.`;
@@ -73,7 +95,7 @@ export function describeFurtherViolations({ violations }: Pick<Verdict, "violati
     (violation) =>
       `A known bug explains a further ${nameOf(violation)}, but not this ${nameOf(first)}: ${violation.known?.title}.`,
   );
-  return [summary, ...new Set(notes)];
+  return [summary, ...new Set(notes), ...examplesNoteOf({ violations })];
 }
 
 /** The headline of a verdict without a violation. */

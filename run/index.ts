@@ -145,3 +145,4 @@ export { isDuring, type WitnessInput } from "./judge/not-tested/run-facts.js";
 export { clusterOptionsOf } from "./prepare/cluster-options.js";
 export type { RunRecord } from "./run-record.js";
 export { writeText } from "./stored-runs/results-folder.js";
+export type { EndedRun } from "./run-options.js";

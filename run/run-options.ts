@@ -1,7 +1,18 @@
 // The options of `run`. They say where a run keeps its results and whom it informs, and are no part of its plan.
+import type { Verdict } from "../checker/index.js";
+import type { OfferedCommand } from "../reports/index.js";
 import type { Provenance } from "./environment.js";
 import type { PreparedTest } from "./prepare/test.js";
 import type { RunObserver } from "./progress.js";
+import type { RunDirectory } from "./stored-runs/results-folder.js";
+
+/** What decides the commands that a run offers. */
+export interface EndedRun {
+  readonly verdict: Verdict;
+  readonly directory: RunDirectory;
+  readonly hadFaults: boolean;
+  readonly isVirtual: boolean;
+}
 
 /** The second argument of `run`. */
 export interface RunOptions {
@@ -22,6 +33,8 @@ export interface RunOptions {
   readonly provenance?: Provenance;
   /** The command that the report shows to repeat the run. Default: the call with this seed. */
   readonly rerun?: (planFile: string) => string;
+  /** The further commands that the report offers. Default: none. */
+  readonly next?: (ended: EndedRun) => readonly OfferedCommand[] | Promise<readonly OfferedCommand[]>;
 }
 
 /** A prepared test together with all options of its run. */

@@ -6,7 +6,7 @@
 import { withIsValid, type Verdict, type WithIsValid } from "../checker/index.js";
 import { atSpeed, capabilitiesOf, removeOriginalLogs, type Cluster } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
-import type { StoryParts } from "../reports/index.js";
+import type { ReportSummary, StoryParts } from "../reports/index.js";
 import { keepReadable, redacted, withholdEnvironment } from "../history/index.js";
 import { faultsOf, PointMemory } from "../nemesis/index.js";
 import type { MachineLoad } from "../reports/index.js";
@@ -36,6 +36,8 @@ import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-fo
 export interface Run {
   /** Test `verdict.isValid`. `valid` is true, false or "unknown", and `summary` says why (docs/verdict.md). */
   readonly verdict: WithIsValid<Verdict>;
+  /** The counts, the conclusions and the commands that the report and the terminal show. */
+  readonly summary: ReportSummary;
   /** A few plain sentences that tell how the first violation came about, as the report does. Empty if there is none. */
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
@@ -110,6 +112,7 @@ export async function runWith(
     provenance: options.provenance ?? {},
     // No command can repeat a test whose parts exist only in the caller's code, so the default is a line of code.
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
+    next: options.next ?? (() => []),
   };
   const unknown = Object.keys(options).find((name) => !(name in completeOptions));
   if (unknown !== undefined) throw unknownName("option of a run", unknown, Object.keys(completeOptions));
@@ -162,7 +165,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
   const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
-  const { verdict, coverage, story, notes, storyParts } = judged;
+  const { verdict, summary, coverage, story, notes, storyParts } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -179,6 +182,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const { bootMs, teardownMs, leftBehind, frozen } = record;
   return {
     verdict: withIsValid(verdict),
+    summary,
     story,
     storyParts,
     notes,

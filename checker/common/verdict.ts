@@ -296,6 +296,8 @@ export interface UnknownReason {
   readonly cause?: Cause;
   /** In a run with several workloads, the one that the reason is about. Absent if it is about the whole run. */
   readonly workload?: string;
+  /** The key that the run has not tested, if the reason is about one. */
+  readonly key?: JsonValue;
   readonly message: string;
   /** The message without the raw JSON evidence at its end. Absent if it has none. */
   readonly brief?: string;

@@ -133,8 +133,13 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
   const writeError =
     written.size > 0 ? "" : errorOfAttempts((operation) => keysWritten(operation, setup?.declared?.reads));
   const readError = read.size > 0 ? "" : errorOfAttempts(keysRead);
-  const gapOf = (key: JsonValue, access: "write" | "read", error: string): UnknownReason =>
-    vacuous(error === "" ? "keys-untouched" : "function-fails", `key ${show(key)} has no completed ${access}${error}`);
+  const gapOf = (key: JsonValue, access: "write" | "read", error: string): UnknownReason => ({
+    ...vacuous(
+      error === "" ? "keys-untouched" : "function-fails",
+      `key ${show(key)} has no completed ${access}${error}`,
+    ),
+    key,
+  });
 
   // In a workload that a user wrote, one read may show all keys. So no read of each key is required there, and
   // `finalReadGaps` requires the final reads that the workload declares instead.

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { unknownReason, type Verdict, type Violation } from "../../checker/index.js";
+import { summaryOf } from "../../reports/index.js";
 import type { Finding } from "./findings.js";
 import { printResult } from "./result-text.js";
 import { unwrapped } from "../../test/testing/unwrapped.js";
@@ -39,7 +40,8 @@ function printed(findings: readonly Finding[], changes: Partial<Verdict> = {}, l
   const terminal = { out: (line: string) => void lines.push(line), colors: createColors(false), document() {} };
   const directory = { path: "run", reportFile: resolve("run/report.html") };
   const storyParts = { outcome: ["n1 returned 7."], circumstances: ["Minos cut n1 off."], advice: [], remarks: [] };
-  const run = { verdict: { ...verdict, ...changes }, storyParts, directory };
+  const result = { verdict: { ...verdict, ...changes }, faults: [], rerun: commands.again };
+  const run = { ...result, summary: summaryOf(result), storyParts, directory };
 
   const exitCode = printResult(run, { findings, subject: "the setup", lowRatePerS, commands }, terminal);
   return { exitCode, lines };

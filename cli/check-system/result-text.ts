@@ -9,7 +9,7 @@ import type { Terminal } from "../terminal.js";
 import type { Finding } from "./findings.js";
 import { fromHere } from "../../common/index.js";
 
-type ToldRun = Pick<Run, "storyParts"> & { readonly verdict: Verdict };
+type ToldRun = Pick<Run, "summary" | "storyParts"> & { readonly verdict: Verdict };
 type Colors = Terminal["colors"];
 
 interface JudgedDescription {

@@ -7,7 +7,7 @@ import type { Command } from "commander";
 import { rebuildReport } from "../../campaign/index.js";
 import { documentReport, isHistoryFolder } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { makeFolder, readStoredPlan, runDirectoryAt, writeText } from "../../run/index.js";
+import { makeFolder, readStoredPlan, runDirectoryAt, writeText, type RunDirectory } from "../../run/index.js";
 import { processFolder } from "../../cluster/index.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";
 import { checkFile } from "../check-file.js";
@@ -22,7 +22,7 @@ import { ednWriter } from "../../history/index.js";
 
 /** The options that name a file to write. */
 const outputs = {
-  html: "Write the page of a history file or of a folder of results to this path. (default: the history's name with .html in the current folder, or runs.html in the folder of results)",
+  html: "Write the page to this path. (default: report.html in the folder of a run, the history's name with .html in the current folder, or runs.html in the folder of results)",
   svg: "Write a picture as SVG. It shows the verdict, the operations that contradict each other, a timeline, and the command that repeats the run.",
   png: "Write the same picture as PNG. This needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM.",
   edn: "Write the history in the format of Jepsen's history.edn. A long run does not write that file by itself.",
@@ -82,7 +82,7 @@ async function performReport(path: string, options: ReportOptions, session: Sess
 
   const settings = await judgeSettings(options);
   const built = await endedBySignals(() =>
-    run === null ? reportFile(path, settings, options.html) : { input: rebuildReport(run), page: run.reportFile },
+    run === null ? reportFile(path, settings, options.html) : reportRun(run, options.html),
   );
   if (built.input === null) {
     terminal.err(`${path}: ${built.error}`);
@@ -158,6 +158,11 @@ function runAt(path: string) {
 /** The history of another tool may be a folder too. */
 const isFolderOfResults = (path: string): boolean =>
   path !== "-" && statSync(path).isDirectory() && !isHistoryFolder(path);
+
+function reportRun(run: RunDirectory, html = run.reportFile) {
+  const page = resolve(html);
+  return { input: rebuildReport(run, page), page };
+}
 
 /** Judges a recorded history, and writes its page. If the file cannot be judged, `input` is null. */
 function reportFile(file: string, settings: JudgeSettings, html: string | undefined) {

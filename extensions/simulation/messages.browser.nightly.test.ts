@@ -12,7 +12,7 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
   test("names the cause, numbers the causal trace on the lanes and beside them, and goes by keys from event to event", async () => {
     const page = await open(lateAccept(true));
     expect(await page.locator("#messages .cause").innerText()).toBe(
-      "Cause: n2 takes “put a = 1” from n1, whose ballot 1.n1 is over: n2 has promised 2.n3 and should have ignored it.",
+      "Seen in the trace: n2 takes “put a = 1” from n1, whose ballot 1.n1 is over: n2 has promised 2.n3 and should have ignored it. The trace does not prove that this has led to the violation.",
     );
     const steps = await page.locator("#messages .causal-trace li").allInnerTexts();
     expect(await page.locator("#messages .disc").count()).toBe(steps.length);

@@ -114,13 +114,14 @@ function describeDisturbance(scene: Scene, disturbance: Disturbance): string {
 
 /** The sentences about the faults of a scene. */
 export function describeFaults(scene: Scene): readonly string[] {
-  const { run, disturbances, later, backgrounds } = scene;
+  const { run, disturbances, untold, backgrounds } = scene;
   // A history that was read from a file may omit its faults, so the story must not claim that there were none.
   if (disturbances.length + backgrounds.length === 0)
     return isRecorded(run.payload.plan) ? [] : ["Minos had injected no fault."];
 
   const sentences = disturbances.map((disturbance) => describeDisturbance(scene, disturbance));
-  if (later.length > 0) sentences.push(`It injected ${plural(later.flat().length, "more fault")} after that.`);
+  if (untold.length > 0)
+    sentences.push(`It injected ${plural(untold.flat().length, "more fault")} before the violation.`);
 
   const inBackground = backgrounds.map((fault) => `${phraseOf([fault], scene)} (from ${seconds(fault.fromNs)})`);
   if (inBackground.length > 0) sentences.push(`In the background, Minos ${listed(inBackground)}.`);

@@ -1,8 +1,8 @@
 // Chooses the part of a run that its story is about.
 //
 // The checker gives each violation a window for its cause (checker/explain/window.ts). The story tells the faults from
-// the likeliest moment of that window to its end. If there are none, it tells the last one before, whose effect may have
-// come late.
+// the likeliest moment of that window to its end, and those that came while these were on. If there are none, it tells the
+// last one before, whose effect may have come late.
 //
 //   faults     |-- A --|    |-- B --|         |-- C --|    |-- D --|
 //   window              from              likely                to
@@ -31,8 +31,8 @@ export interface Scene extends Span {
   readonly disturbances: readonly Disturbance[];
   /** The disturbances before those, which the system has come through without a known violation. */
   readonly earlier: readonly Disturbance[];
-  /** The disturbances between those that are told and the violation, if there were too many to tell. */
-  readonly later: readonly Disturbance[];
+  /** The further disturbances within the scene, if there were too many to tell. */
+  readonly untold: readonly Disturbance[];
   /** The faults that only accompanied the others, such as a slow disk. */
   readonly backgrounds: readonly FaultSpan[];
 }
@@ -66,11 +66,17 @@ export function sceneOf(run: Run, violation: Violation, faultKinds: ReportedKind
   const all = hasShownLate ? foreground.map((fault) => [fault]) : groupedBySeries(foreground);
   const fitting = all.filter((disturbance) => endOf(disturbance) >= likelyNs);
   // A trial may disturb several groups at once. Faults of other groups are told only if the violation's own had none.
-  const inOwnGroup = fitting.filter((disturbance) => disturbance.some((fault) => mayMatterTo(violation, fault, run)));
+  const isOfOwnGroup = (disturbance: Disturbance) => disturbance.some((fault) => mayMatterTo(violation, fault, run));
+  const inOwnGroup = fitting.filter(isOfOwnGroup);
   const suspects = [inOwnGroup, fitting].find(({ length }) => length > 0) ?? all.slice(-1);
 
-  const disturbances = firstFew(suspects);
-  const fromNs = disturbances.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(disturbances[0] ?? []);
+  const likeliest = firstFew(suspects);
+  const fromNs = likeliest.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(likeliest[0] ?? []);
+  // A fault that began within the scene has left its marks there, even if it was over before the likeliest moment.
+  const within = all.filter((disturbance) => suspects.includes(disturbance) || startOf(disturbance) >= fromNs);
+  const meanwhile = within.filter((disturbance) => !suspects.includes(disturbance) && isOfOwnGroup(disturbance));
+  const told = firstFew([...likeliest, ...meanwhile.toReversed()]);
+  const disturbances = within.filter((disturbance) => told.includes(disturbance));
   return {
     run,
     faultKinds,
@@ -81,7 +87,7 @@ export function sceneOf(run: Run, violation: Violation, faultKinds: ReportedKind
     toNs: span.toNs,
     disturbances,
     earlier: all.filter((disturbance) => !suspects.includes(disturbance) && startOf(disturbance) < fromNs),
-    later: suspects.slice(disturbances.length),
+    untold: [...suspects, ...meanwhile].filter((disturbance) => !told.includes(disturbance)),
     backgrounds: faultsDuring(backgrounds, Math.min(fromNs, span.fromNs), span.toNs),
   };
 }

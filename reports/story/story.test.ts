@@ -193,7 +193,7 @@ test("a lost effect is told with the first faults after its submit, and ends whe
   const { faults, fromNs, toNs, text } = storyOfStaleRead({ others, violation });
 
   expect({ faults, fromNs, toNs }).toEqual({ faults: [1, 2, 3], fromNs: 40 * second, toNs: 46 * second });
-  expect(text).toContain("It injected 2 more faults after that.");
+  expect(text).toContain("It injected 2 more faults before the violation.");
 });
 
 test("of several long series only one is told", () => {
@@ -205,7 +205,7 @@ test("of several long series only one is told", () => {
 
   const { text } = storyOfStaleRead({ others: others.flat() });
 
-  expect(text).toMatch(/^n1 returned an old value.*It injected 6 more faults after that\.$/);
+  expect(text).toMatch(/^n1 returned an old value.*It injected 6 more faults before the violation\.$/);
 });
 
 test("a power cut is dated by the exit of its node, and not by its later confirmation", () => {

@@ -3,6 +3,7 @@ import { inflateRawSync } from "node:zlib";
 import { unpackSections } from "../encoding/pack-sections.js";
 import type { LogTable } from "../logs/entries.js";
 import { dataElements, type Payload } from "../payload.js";
+import type { Story } from "../story/story.js";
 
 function bytesOf(html: string, id: string): Buffer {
   const [, data = ""] =
@@ -14,5 +15,6 @@ export function payloadOf(html: string) {
   const [json = new Uint8Array(), , ...sections] = unpackSections(bytesOf(html, dataElements.payload));
   const payload = JSON.parse(new TextDecoder().decode(json)) as Payload;
   const logs = JSON.parse(String(inflateRawSync(bytesOf(html, dataElements.logs)))) as LogTable;
-  return { payload, sections, logs };
+  const story = JSON.parse(String(inflateRawSync(bytesOf(html, dataElements.story)))) as Story | null;
+  return { payload, sections, logs, story };
 }

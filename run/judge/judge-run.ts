@@ -6,7 +6,8 @@ import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/ind
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { maskedEvent, redactedValue, ednWriter } from "../../history/index.js";
-import { notesOf, sentencesOf, storyPartsOf, systemOfPlan, writeReport, type StoryParts } from "../../reports/index.js";
+import { gatherFaults, notesOf, sentencesOf, storyPartsOf, summaryOf, systemOfPlan } from "../../reports/index.js";
+import { writeReport, type ReportSummary, type StoryParts } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
@@ -15,13 +16,14 @@ import type { RunRecord } from "../run-record.js";
 import { isDiskFull } from "../disk-full.js";
 import type { RunFolder } from "../run-folder.js";
 import type { RunInput } from "../run-options.js";
-import { reportInputOf } from "./report-input.js";
+import { reportInputOf, type ReportOfRun } from "./report-input.js";
 import { circumstancesOf, verdictOf } from "./verdict.js";
 import { DamagedFile, withStoredFile } from "../stored-runs/damage.js";
 import { hashOf, storeVerdict } from "../stored-runs/run-files.js";
 
 export interface JudgedRun {
   readonly verdict: Verdict;
+  readonly summary: ReportSummary;
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
   /** The sentences that tell what the first violation is, and how it came about. Empty if there is none. */
@@ -56,9 +58,16 @@ export async function judgeRun(
     const coverage = coverageOf(record.history, input.workload.functions);
 
     input.observer.progress(noProgress(input.plan, "report"));
-    const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, verdict));
+    const { directory } = folder;
+    const faults = gatherFaults(record.history.others);
+    const hadFaults = faults.some(({ state }) => state !== "skipped");
+    const next = await input.next({ verdict, directory, hadFaults, isVirtual: input.on.isVirtual === true });
+    const result = { verdict, rerun: input.rerun(directory.planFile), next };
+    const summary = summaryOf({ ...result, faults });
+
+    const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, result));
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
-    if (diskFull === null) return { verdict, coverage, ...told, storyParts: storyPartsOf(story) };
+    if (diskFull === null) return { verdict, summary, coverage, ...told, storyParts: storyPartsOf(story) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is
@@ -142,12 +151,16 @@ function writeEdn({ observer }: RunInput, directory: RunDirectory, { history }: 
 }
 
 /** Returns the story of the violation, or null if there is none. */
-function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples }: RunRecord, verdict: Verdict) {
+function writeReportOfRun(
+  input: RunInput,
+  folder: RunFolder,
+  { history, samples }: RunRecord,
+  result: Pick<ReportOfRun, "verdict" | "rerun" | "next">,
+) {
   const { plan, system } = input;
   const { directory, environment } = folder;
-  const rerun = input.rerun(directory.planFile);
   const subject = input.subject ?? { title: systemOfPlan(plan, system.clientCommand) };
-  const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
+  const report = reportInputOf({ directory, plan, environment, samples, ...result });
 
   // A report with a trace of messages draws a diagram, which needs the events as objects. Any other report can use the
   // compact form that was prepared during the load (see `RunFolder.packWhileRecording`).

@@ -7,7 +7,7 @@ import { failuresOf, type Verdict } from "../../checker/index.js";
 import type { StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
 import { openSource, orMalformed, readOwnHistory, type HistoryDocument } from "../../history/index.js";
 import { builtInKinds } from "../../nemesis/index.js";
-import type { ReportInput } from "../../reports/index.js";
+import type { OfferedCommand, ReportInput } from "../../reports/index.js";
 import { asTyped } from "../command-line.js";
 import type { Environment } from "../environment.js";
 import type { Plan } from "../prepare/plan.js";
@@ -33,11 +33,12 @@ export interface ReportOfRun {
   readonly samples: readonly StatusSample[];
   /** The command that repeats the run. */
   readonly rerun: string;
+  readonly next: readonly OfferedCommand[];
 }
 
 /** Everything that a report shows beside the history. A damaged file is left out, with a warning. */
 export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
-  const { directory, plan, samples, rerun } = run;
+  const { directory, plan, samples, rerun, next } = run;
   // A report tells the story of an overdue suspect like that of a violation, under the heading "Unknown".
   const verdict = { ...run.verdict, violations: failuresOf(run.verdict) };
   const environment = run.environment instanceof DamagedFile ? null : run.environment;
@@ -58,6 +59,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     readLines: (fileName) => readJsonLines(join(directory.path, fileName)),
     ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
     rerun: asTyped(rerun),
+    next: next.map(({ label, command }) => ({ label, command: asTyped(command) })),
   };
 }
 

@@ -42,6 +42,8 @@ export interface RunDirectory {
   readonly reportFile: string;
   /** The messages between nodes. Only simulated runs and Maelstrom programs have this file. */
   readonly traceFile: string;
+  /** Only a run that was made from a replay file has one of its own, because `minos run` cannot follow its plan. */
+  readonly replayFile: string;
 }
 
 export function runDirectoryAt(path: string): RunDirectory {
@@ -57,6 +59,7 @@ export function runDirectoryAt(path: string): RunDirectory {
     verdictFile: join(absolute, "verdict.json"),
     reportFile: join(absolute, "report.html"),
     traceFile: join(absolute, "trace.jsonl"),
+    replayFile: join(absolute, "run.replay.json"),
   };
 }
 

@@ -181,7 +181,7 @@ export function withStoppedRequests(
       continue;
     }
 
-    const ofFault = describeFaults({ ...scene, disturbances: [[fault]], later: [], backgrounds: [] });
+    const ofFault = describeFaults({ ...scene, disturbances: [[fault]], untold: [], backgrounds: [] });
     (fault.fromNs < beginsNs ? before : after).push(...ofFault, describeKinds(kinds, quote));
     faults.add(fault.record.fault);
   }

@@ -12,6 +12,7 @@ import {
   commandOnFile,
   checkedPlan,
   isVirtualBackend,
+  nextCommandsOf,
   parseContent,
   patchFileOf,
   sourceOf,
@@ -23,8 +24,10 @@ import {
   assertNotOutdated,
   makeFolder,
   readJson,
+  readStoredHistory,
   run as runTest,
   signatureOf,
+  writeJson,
   writeText,
   type Plan,
   type RunObserver,
@@ -167,15 +170,26 @@ export const withSource = (file: ReplayFile, options: SourceOptions): ReplayFile
 /** The command that replays the file at `path`. */
 export const rerunOfReplay = (path: string, plan: Plan): string => commandOnFile("minos replay", path, plan);
 
-/** Simulates the plan of a replay file, and stores the run with its report. */
-export function runReplay(
+/**
+ * Simulates the plan of a replay file, and stores the run with its report. The run gets a replay file of its own, so that
+ * its folder can repeat it wherever it is moved.
+ */
+export async function runReplay(
   file: string,
   options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver; signal?: AbortSignal },
 ) {
   const { plan, system, resultsFolder, ...ofRun } = options;
-  return runTest(storedTest(plan, system), {
+  const run = await runTest(storedTest(plan, system), {
     ...ofRun,
     results: resultsFolder,
     rerun: () => rerunOfReplay(file, plan),
+    next: (ended) => nextCommandsOf(plan, ended),
   });
+
+  const { events } = readStoredHistory(run.directory);
+  writeJson(
+    run.directory.replayFile,
+    replayOf({ plan: { ...plan, build: system.buildHash }, run: { events }, verdict: run.verdict }),
+  );
+  return run;
 }

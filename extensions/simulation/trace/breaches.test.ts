@@ -131,6 +131,23 @@ describe("an answer", () => {
     ]);
   });
 
+  test("is not said to be on a disk whose entries the trace does not name", () => {
+    const snapshot = { type: "append", index: 0, count: 5, commands: [] } as const;
+    const before = led()
+      .disk(0, "n2", snapshot)
+      .asks(1, 0, "n1", a1)
+      .append(2, "n1", 0, a1)
+      .answers(3, 0, "n1", a1, "done");
+    expect(breachLines(before.document)).toEqual([expect.stringContaining("on the disk of n1 only")]);
+
+    const after = led().asks(1, 0, "n1", a1).disk(2, "n2", snapshot).answers(3, 0, "n1", a1, "done");
+    expect(breachLines(after.document)).toEqual([expect.stringContaining("on no disk but perhaps that of n2")]);
+  });
+
+  test("to a read from a copy that lacks nothing is acquitted", () => {
+    expect(breachLines(led().asks(3, 4, "n3", read).answers(4, 4, "n3", read, "read nothing").document)).toEqual([]);
+  });
+
   test("that refuses, or comes after a majority has it on disk, is acquitted", () => {
     const refused = led().asks(1, 0, "n1", a1).answers(2, 0, "n1", a1, "refused: no-leader", "refusal");
     expect(breachLines(refused.document)).toEqual([]);

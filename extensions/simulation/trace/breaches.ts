@@ -14,10 +14,11 @@ import { addTo } from "../../../checker/index.js";
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
 import { BreachList } from "./breach-list.js";
-import { compareBallots, Replicas, sameCommand, type ClientConnection, type Replica } from "./replicas.js";
+import { commandOf, compareBallots, Replicas, requestNameOf, sameCommand } from "./replicas.js";
+import type { ClientConnection, Holding, Replica } from "./replicas.js";
 import { InvariantBreaches } from "./invariant-breaches.js";
 import { Quorums, type Membership } from "./quorums.js";
-import { step, quoted, onDisk, mayHold, type Breach, type TraceEventOf, type TraceStep } from "./steps.js";
+import { step, quoted, onDisk, type Breach, type Holder, type TraceEventOf, type TraceStep } from "./steps.js";
 
 type SendEvent = TraceEventOf<"send">;
 
@@ -74,6 +75,8 @@ class BreachSearch {
   readonly #decided = new Map<string, CommandAtNode>();
   /** How many entries each node had decided in its previous state. */
   readonly #decidedLength = new Map<string, number>();
+  /** The most entries that each node has ever decided. A crash does not undo that. */
+  readonly #mostDecided = new Map<string, number>();
   /** The terms whose leader's log has been checked, as "node ballot". A term is one node's leadership in one ballot. */
   readonly #checkedTerms = new Set<string>();
   /** The writes that clients got an answer for. */
@@ -239,22 +242,23 @@ class BreachSearch {
     if (node === null) return;
     const previousLength = this.#decidedLength.get(node) ?? 0;
     this.#decidedLength.set(node, state.decided);
+    this.#mostDecided.set(node, Math.max(state.decided, this.#mostDecided.get(node) ?? 0));
     if (state.decided <= previousLength) return;
 
     // The check below is deferred, but must judge the disks as they are at the moment of the decision. So each member's
     // entry is read here.
     const replica = this.#replicas.of(node);
     const members = this.#members(node);
-    const disks = members.map((name) => ({ name, entry: this.#replicas.of(name).disk[state.decided - 1] }));
+    const entries = new Map(members.map((name) => [name, this.#replicas.of(name).disk[state.decided - 1]]));
 
     this.#deferUntilWritten(node, () => {
-      const command = replica.log[state.decided - 1] ?? null;
+      const command = commandOf(replica.log[state.decided - 1]);
       const wasDecided = this.#decided.has(`${state.group}/${state.decided - 1}`);
       this.#checkAgreement(replica, state.group, previousLength, state.decided, timeNs);
       // The quorum is checked only where a leader is the first to decide a client's command.
       if (state.role !== "leader" || wasDecided || command === null || command.id === null) return;
 
-      const holders = disks.filter(({ entry }) => mayBe(entry, command)).map(({ name }) => name);
+      const holders = this.#holders(members, (member) => this.#replicas.isRequest(entries.get(member.node), command));
       if (holders.length >= this.#majoritySize(node)) return;
 
       const text =
@@ -296,10 +300,11 @@ class BreachSearch {
       );
 
       const entry = this.#replicas.of(member).disk[length - 1];
-      if (send === undefined || entry === null || mayBe(entry, command)) return [];
+      if (send === undefined || this.#replicas.isRequest(entry, command) !== "no") return [];
 
-      const diskContent =
-        entry === undefined ? `its disk has no entry ${length}` : `its entry ${length} is ${quoted(entry)}`;
+      const other = commandOf(entry);
+      const content = other === null ? "an older one" : quoted(other);
+      const diskContent = entry === undefined ? `its disk has no entry ${length}` : `its entry ${length} is ${content}`;
       const text = `${member} tells ${node} that it accepted ${plural(send.message.accepted ?? 0, "entry", "entries")} under ${ballot}; but ${diskContent}.`;
       return [{ ...step(send.time_ns, member, text, [send.id]), kind: "wrong" }];
     });
@@ -308,7 +313,7 @@ class BreachSearch {
   /** Compares the entries from `from` up to `to`, which a node has just decided, with the decisions of other nodes. */
   #checkAgreement({ log, node }: Replica, group: number, from: number, to: number, timeNs: number): void {
     for (let index = from; index < Math.min(to, log.length); index += 1) {
-      const command = log[index] ?? null;
+      const command = commandOf(log[index]);
       if (command === null) continue;
       const entryName = `${group}/${index}`;
       const earlier = this.#decided.get(entryName);
@@ -381,65 +386,64 @@ class BreachSearch {
    * is the connection on which the answer goes back, or null if it goes to another node that had forwarded the request.
    */
   #checkAnswers(
-    event: { readonly node: string | null; readonly time_ns: number },
+    event: { readonly node: string | null; readonly time_ns: number; readonly to?: string },
     answers: readonly TracedCommand[],
     messages: readonly number[],
     client: ClientConnection | null = null,
   ): void {
-    const { node, time_ns: timeNs } = event;
+    const { node, time_ns: timeNs, to } = event;
     if (node === null) return;
+    const forwarded = to === undefined ? "" : ` for ${to}`;
 
     for (const answer of answers) {
       const request = this.#replicas.asked(answer.id, client);
       if (request === null || request.request === null || answer.kind === "refusal") continue;
-      const requestName = `${request.request} ${request.text}`;
+      const requestName = requestNameOf(request);
       if (this.#checkedAnswers.has(requestName)) continue;
       this.#checkedAnswers.add(requestName);
 
-      const flaw = this.#flawOfAnswer(node, request, answer);
+      const flaw = this.#flawOfAnswer(node, request, `${node} answers ${quoted(request)} (${answer.text})${forwarded}`);
       if (flaw !== null) this.breaches.add({ ...flaw, event, commands: [request], messages });
       if (request.kind !== "read") this.#acknowledged.push({ command: request, node, timeNs });
     }
   }
 
   /** Says which rule an answer breaks. Returns null if the node was allowed to answer. */
-  #flawOfAnswer(node: string, request: TracedCommand, answer: TracedCommand): Flaw | null {
-    // A read that needs no log entry is fine unless the node lacks something that was decided before the read began.
-    const skipsLog = this.quorums.skipsLog(request);
-    if (skipsLog && !this.quorums.isBehind(this.#replicas.of(node).state, request)) return null;
-
+  #flawOfAnswer(node: string, request: TracedCommand, answerClause: string): Flaw | null {
     const members = this.#members(node);
     const majority = this.#majoritySize(node);
-    const holders = skipsLog ? [] : this.#holdersOfRequest(request).filter((name) => members.includes(name));
-    if (holders.length >= majority) return null;
+    const holders = this.#holders(members, ({ disk }) => this.#replicas.holds(disk, request));
+    if (holders.length >= majority && !this.quorums.skipsLog(request)) return null;
 
-    const answerClause = `${node} answers ${quoted(request)} (${answer.text})`;
+    // A read needs no log entry if the node's copy has all that was decided before the read began.
+    const { state, log } = this.#replicas.of(node);
+    if (request.kind === "read" && this.quorums.isBehind(state, request)) {
+      const unasked = this.quorums.skipsLog(request) || holders.length > 0 ? "" : ", without asking the others";
+      const text = `${answerClause} from its own copy${unasked}: ${this.#describeLag(node, members)}.`;
+      return { rule: "answered without the log", text };
+    }
+    if (request.kind === "read" && this.#replicas.holds(log, request) !== "yes") return null;
+
     const needed = `${majority} of ${members.length} are needed`;
-    if (holders.length > 0)
-      return { rule: "answered without a quorum", text: `${answerClause}, though ${onDisk(holders)}; ${needed}.` };
-
-    // No disk holds the request. If it belongs in the log, the node answered too early. Otherwise it is a read that
-    // the node served from its local state.
-    const goesThroughLog =
-      !skipsLog && (request.kind !== "read" || this.#replicas.all.some(({ log }) => mayHold(log, request)));
-    if (goesThroughLog)
-      return { rule: "answered without a quorum", text: `${answerClause} before it is on any disk; ${needed}.` };
-
-    const text = `${answerClause} from its own copy, without asking the others${this.#describeLag(node, members)}.`;
-    return { rule: "answered without the log", text };
+    const shortage = holders.length === 0 ? " before it is on any disk" : `, though ${onDisk(holders)}`;
+    return { rule: "answered without a quorum", text: `${answerClause}${shortage}; ${needed}.` };
   }
 
   /** Describes how far a node is behind its group. */
   #describeLag(node: string, members: readonly string[]): string {
-    const decided = (name: string): number => this.#replicas.of(name).state?.decided ?? 0;
-    const furthest = members.toSorted((a, b) => decided(b) - decided(a))[0] ?? node;
-    if (decided(furthest) === decided(node)) return ": it cannot know whether they have decided more";
-    return `: it has decided ${plural(decided(node), "entry", "entries")}, ${furthest} already ${decided(furthest)}`;
+    const decided = (name: string): number => this.#mostDecided.get(name) ?? 0;
+    const furthest = members.filter((name) => name !== node).toSorted((a, b) => decided(b) - decided(a))[0] ?? node;
+    const own = this.#replicas.of(node).state?.decided ?? 0;
+    const ahead =
+      decided(furthest) > own ? `${furthest} already ${decided(furthest)}` : `${node} itself earlier ${decided(node)}`;
+    return `it has decided ${plural(own, "entry", "entries")}, ${ahead}`;
   }
 
-  /** The nodes whose disks may hold this request. */
-  #holdersOfRequest(command: TracedCommand): readonly string[] {
-    return this.#replicas.all.filter(({ disk }) => mayHold(disk, command)).map(({ node }) => node);
+  /** The members whose disks have a command, or may have it. */
+  #holders(members: readonly string[], holdingOf: (replica: Replica) => Holding): readonly Holder[] {
+    return members
+      .map((node) => ({ node, holds: holdingOf(this.#replicas.of(node)) }))
+      .filter(({ holds }) => holds !== "no");
   }
 
   /** When a leader sends its first `Accept` or `AcceptSync`, checks that its log has every acknowledged write. */
@@ -459,7 +463,7 @@ class BreachSearch {
     const { log } = this.#replicas.of(node);
     const missing = this.#acknowledged.find(
       ({ command, node: answerer, timeNs }) =>
-        timeNs < event.time_ns && members.includes(answerer) && !mayHold(log, command),
+        timeNs < event.time_ns && members.includes(answerer) && this.#replicas.holds(log, command) === "no",
     );
     if (missing === undefined) return;
 
@@ -480,9 +484,4 @@ class BreachSearch {
 interface Flaw {
   readonly rule: Breach["rule"];
   readonly text: string;
-}
-
-/** Whether a log entry may be this command. The entry is null if the trace omits it, and undefined if there is none. */
-function mayBe(entry: TracedCommand | null | undefined, command: TracedCommand): boolean {
-  return entry === null || (entry !== undefined && sameCommand(entry, command));
 }

@@ -52,11 +52,19 @@ export interface CausalTraceInput {
   readonly isOpaque?: boolean;
 }
 
+export interface Finding extends Pick<TraceStep, "text" | "timeNs" | "node"> {
+  /**
+   * True if a node broke a rule on one of the violation's own operations. Any other breach, and a node that is stuck, is
+   * a fact of the trace too, but the trace does not prove that it led to this violation.
+   */
+  readonly isCause: boolean;
+}
+
 export interface CausalTrace {
   /** The steps in order of time. */
   readonly steps: readonly TraceStep[];
-  /** The sentence that names the cause: that of the first breach, or of a stuck node. Null if there is neither. */
-  readonly cause: string | null;
+  /** The first thing that went wrong inside the cluster, or null if the trace shows none. */
+  readonly finding: Finding | null;
   /** The span of time that the diagram shows at first. */
   readonly fromNs: number;
   /** The end of that span. */
@@ -65,9 +73,9 @@ export interface CausalTrace {
   readonly threads: readonly number[];
 }
 
-/** Builds the causal trace of the main violation. Returns null if there is no violation. */
+/** Builds the causal trace of the first violation, which the story tells too. Returns null if there is no violation. */
 export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
-  const violation = mainViolation(input.violations);
+  const violation = input.violations[0];
   if (violation === undefined) return null;
 
   // `traced` holds the violation's operations, each with its attempts in the trace.
@@ -94,7 +102,7 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   // If there is nothing to tell, the diagram shows the time around the violation without any steps.
   if (mainSteps.length === 0) {
     const atNs = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
-    return { steps: [], cause: null, fromNs: atNs - 10 * maxMarginNs, toNs: atNs + maxMarginNs, threads: [] };
+    return { steps: [], finding: null, fromNs: atNs - 10 * maxMarginNs, toNs: atNs + maxMarginNs, threads: [] };
   }
 
   const times = mainSteps.map(({ timeNs }) => timeNs);
@@ -108,9 +116,19 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   const marginNs = Math.min(Math.max((toNs - beginNs) * 0.04, minMarginNs), maxMarginNs);
   const threads = [...new Set(traced.filter(({ asks }) => asks.length > 0).map(({ pair }) => pair.call.thread))];
   // The first two steps of an outage include the sentence about the node that has waited longest, if a node waits.
-  const causeSteps = breaches[0]?.steps ?? outageSteps.slice(0, 2);
-  const cause = causeSteps.findLast(({ kind }) => kind === "wrong")?.text ?? null;
-  return { steps, cause, fromNs: beginNs - marginNs, toNs: toNs + marginNs, threads };
+  const own = breaches.find((breach) => {
+    // A read from a stale copy explains only its own answer.
+    const suspects = breach.rule === "answered without the log" && culprit.length > 0 ? culprit : traced;
+    return involves(breach, commandsOf(suspects)) && breach.timeNs <= (violation.timeNs ?? Infinity);
+  });
+  const wrong = ((own ?? breaches[0])?.steps ?? outageSteps.slice(0, 2)).findLast(({ kind }) => kind === "wrong");
+  const finding = wrong && {
+    text: wrong.text,
+    timeNs: wrong.timeNs,
+    node: wrong.node,
+    isCause: own !== undefined && !explainsOutage,
+  };
+  return { steps, finding: finding ?? null, fromNs: beginNs - marginNs, toNs: toNs + marginNs, threads };
 }
 
 function commandsOf(traced: readonly TracedOperation[]): readonly TracedCommand[] {
@@ -198,7 +216,7 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
   const steps = sortedWithoutDuplicates([...faults, ...stepsOfClients, ...nodeSteps, ...ending]);
 
   const threads = [...new Set(stepsOfClients.flatMap(({ thread }) => thread ?? []))];
-  return { steps, cause: null, fromNs: (steps[0]?.timeNs ?? 0) - minMarginNs, toNs: toNs + minMarginNs, threads };
+  return { steps, finding: null, fromNs: (steps[0]?.timeNs ?? 0) - minMarginNs, toNs: toNs + minMarginNs, threads };
 }
 
 /** The nodes of these steps, and all members of their groups. Faults and leaders of other groups are irrelevant. */
@@ -206,14 +224,9 @@ function nodesOfGroups(groups: Membership, steps: readonly TraceStep[]): Readonl
   return new Set(steps.flatMap(({ node }) => (node === null ? [] : [node, ...(groups.get(node) ?? [])])));
 }
 
-/** The violation that the causal trace explains: the first that names operations, or else the first of all. */
-function mainViolation(violations: readonly Violation[]): Violation | undefined {
-  return violations.find(({ operations }) => operations.length > 0) ?? violations[0];
-}
-
-/** The names by which messages and logs refer to the requests of the main violation. */
+/** The names by which messages and logs refer to the requests of the first violation. */
 export function requestsOf(input: TraceAndHistory & Pick<CausalTraceInput, "violations">): ReadonlySet<string> {
-  const traced = traceOperations(mainViolation(input.violations)?.operations ?? [], input);
+  const traced = traceOperations(input.violations[0]?.operations ?? [], input);
   return new Set(commandsOf(traced).flatMap(({ request }) => request ?? []));
 }
 

@@ -4,7 +4,7 @@
 // a violation (`causal-trace.ts`).
 import type { TracedCommand, TraceEvent } from "../../../cluster/index.js";
 import type { OperationEvents } from "../../../reports/index.js";
-import { Replicas, sameRequest } from "./replicas.js";
+import { Replicas } from "./replicas.js";
 import { step, type TraceStep } from "./steps.js";
 
 type AskEvent = Extract<TraceEvent, { readonly command: TracedCommand }>;
@@ -79,7 +79,7 @@ export function clientSteps(traced: readonly TracedOperation[], events: readonly
     for (const { commands } of traced) {
       const [command] = commands;
       if (command === undefined || commandsWithDecisionStep.has(command)) continue;
-      const index = log.findIndex((entry) => entry !== null && sameRequest(entry, command));
+      const index = log.findIndex((entry) => replicas.isRequest(entry, command) === "yes");
       if (index === -1 || index >= decidedLength) continue;
 
       commandsWithDecisionStep.add(command);

@@ -65,19 +65,20 @@ test("the causal trace has fault, sending, promise, election and breach in order
       "n2 takes “put a = 1” from n1, whose ballot 1.n1 is over: n2 has promised 2.n3 and should have ignored it.",
     ],
   ]);
-  expect(diagram?.causalTrace?.cause).toContain("should have ignored it");
+  expect(diagram?.causalTrace?.finding?.text).toContain("should have ignored it");
   expect(diagram?.fromNs).toBeLessThan(5e6);
   expect(diagram?.toNs).toBeGreaterThan(60e6);
   expect(diagram?.nodes).toEqual(["n1", "n2", "n3"]);
   expect(diagram?.leftOut).toBe(0);
 });
 
+/** n3 lacks an entry that n1 has decided. */
+const withStaleCopy = (): TraceWriter =>
+  new TraceWriter().state(0, "n1", "leader", "1.n1", 1, 1).state(0, "n3", "follower", "1.n1", 0, 0);
+
 test("a violation's operations get lanes, and steps from request to answer", () => {
   const asked = command("get a", "3/1", "n3/1/1/1");
-  const trace = new TraceWriter()
-    .state(0, "n3", "follower", "1.n1", 0, 0)
-    .asks(3, 4, "n3", asked)
-    .answers(4, 4, "n3", asked, "read nothing").document;
+  const trace = withStaleCopy().asks(3, 4, "n3", asked).answers(4, 4, "n3", asked, "read nothing").document;
   const call = {
     type: "invoke",
     time: 3e6 + 2,
@@ -99,7 +100,7 @@ test("a violation's operations get lanes, and steps from request to answer", () 
   expect(diagram?.causalTrace?.threads).toEqual([4]);
   expect(diagram?.causalTrace?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     "client: Client 4 asks n3: “get a”.",
-    "wrong: n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
+    "wrong: n3 answers “get a” (read nothing) from its own copy, without asking the others: it has decided 0 entries, n1 already 1.",
     "client: Client 4 has its answer to “get a”: read nothing.",
   ]);
 });
@@ -107,8 +108,7 @@ test("a violation's operations get lanes, and steps from request to answer", () 
 test("an answer is matched to its client, though every client numbers its requests from one", () => {
   const own = command("get a", "1", "1");
   const others = command("get b", "1", "1");
-  const trace = new TraceWriter()
-    .state(0, "n3", "follower", "1.n1", 0, 0)
+  const trace = withStaleCopy()
     .asks(1, 5, "n3", others)
     .asks(3, 4, "n3", own)
     .answers(3.5, 5, "n3", others, "read 7")
@@ -123,7 +123,7 @@ test("an answer is matched to its client, though every client numbers its reques
   const diagram = buildDiagram({ trace, violations: [violation([0])], operations, faults: [], groups });
   expect(diagram?.causalTrace?.steps.map(({ text }) => text)).toEqual([
     "Client 4 asks n3: “get a”.",
-    "n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
+    "n3 answers “get a” (read nothing) from its own copy, without asking the others: it has decided 0 entries, n1 already 1.",
     "Client 4 has its answer to “get a”: read nothing.",
   ]);
   const lines = filterTrace(trace.events, { key: "b" }).map((event) => traceText(event).trim());
@@ -136,7 +136,7 @@ test("an answer is matched to its client, though every client numbers its reques
 });
 
 test("the cause names the violation's read, not the first wrongly answered read", () => {
-  const writer = new TraceWriter().state(0, "n3", "follower", "1.n1", 0, 0);
+  const writer = withStaleCopy();
   const operations = Array.from({ length: 9 }, (_, thread) => {
     const at = 10 + thread * 100;
     const asked = command(`get k${thread}`, `${thread}/1`, `n3/1/${thread}/1`);
@@ -149,8 +149,19 @@ test("the cause names the violation's read, not the first wrongly answered read"
   });
   const stale = { ...violation([6, 7]), culprit: 7 };
   const diagram = buildDiagram({ trace: writer.document, violations: [stale], operations, faults: [], groups });
-  expect(diagram?.causalTrace?.cause).toMatch(/^n3 answers “get k7” /);
+  expect(diagram?.causalTrace?.finding?.text).toMatch(/^n3 answers “get k7” /);
+  expect(diagram?.causalTrace?.finding?.isCause).toBe(true);
   expect(diagram?.fromNs).toBeGreaterThan(500e6);
+
+  // The story tells the first violation, and the stale reads are not among its operations.
+  const ofCrash = buildDiagram({
+    trace: writer.document,
+    violations: [violation([]), stale],
+    operations,
+    faults: [],
+    groups,
+  });
+  expect(ofCrash?.causalTrace?.finding).toMatchObject({ isCause: false });
 });
 
 test("an unavailable group's causal trace names the waiting node, its repeated message and the trigger", () => {

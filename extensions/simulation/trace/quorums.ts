@@ -2,6 +2,7 @@
 // majority of the members of a replica group. There are two exceptions: the members may change during the run, and a
 // leader may serve a read without a log entry, after a round of `Confirm` messages has shown that it still leads.
 import type { TracedCommand, TracedState, TraceEvent } from "../../../cluster/index.js";
+import { requestNameOf } from "./replicas.js";
 
 /** For each node, all members of its group. */
 export type Membership = ReadonlyMap<string, readonly string[]>;
@@ -56,5 +57,3 @@ export class Quorums {
     return state !== null && state.decided < (this.#decidedAtAsk.get(requestNameOf(read))?.get(state.group) ?? 0);
   }
 }
-
-const requestNameOf = ({ request, text }: TracedCommand): string => `${request ?? ""} ${text}`;

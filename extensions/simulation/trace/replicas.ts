@@ -1,10 +1,26 @@
 // Replays a trace, the record of a run's messages, disk writes and states, and keeps a `Replica` for each node: its
-// state, its log as written, and its log as it is durable. Nothing is guessed: anything that the trace omits is null.
+// state, its log as written, and its log as it is durable. Nothing is guessed: what the trace omits stays unnamed.
 import { getOrCreate } from "../../../checker/index.js";
 import type { TracedChange, TracedCommand, TracedState, TraceEvent } from "../../../cluster/index.js";
 
-/** The entries of a log by index, from 0. An entry is null if the trace does not say which command it holds. */
-export type TracedLog = (TracedCommand | null)[];
+/** An entry whose command the trace does not name, such as one in a snapshot. No later request can be in it. */
+export interface UnnamedEntry {
+  readonly writtenNs: number;
+}
+
+export type LogEntry = TracedCommand | UnnamedEntry;
+/** The entries of a log by index, from 0. */
+export type TracedLog = LogEntry[];
+
+/** The command of an entry, or null if there is no entry or the trace does not name it. */
+export const commandOf = (entry: LogEntry | undefined): TracedCommand | null =>
+  entry !== undefined && "text" in entry ? entry : null;
+
+interface PendingWrite {
+  readonly write: number;
+  readonly time_ns: number;
+  readonly changes: readonly TracedChange[];
+}
 
 export interface Replica {
   readonly node: string;
@@ -15,7 +31,7 @@ export interface Replica {
   /** The durable log, which a crash leaves. */
   readonly disk: TracedLog;
   /** The write whose fsync has not returned yet. */
-  pending: { readonly write: number; readonly changes: readonly TracedChange[] } | null;
+  pending: PendingWrite | null;
 }
 
 /** A client's thread, and the node that it asked. */
@@ -26,6 +42,11 @@ export interface ClientConnection {
 
 const nameOf = ({ node, thread }: ClientConnection): string => `${thread} ${node ?? ""}`;
 
+/** Names a request across its attempts. Clients may use the same ids, so the text is a part of the name. */
+export const requestNameOf = ({ request, text }: TracedCommand): string => `${request ?? ""} ${text}`;
+
+export type Holding = "yes" | "maybe" | "no";
+
 export class Replicas {
   readonly #byName = new Map<string, Replica>();
   /**
@@ -33,6 +54,8 @@ export class Replicas {
    * client and node. The second level is needed because different connections may use the same id.
    */
   readonly #requests = new Map<string, Map<string, TracedCommand>>();
+  /** When a client first sent each request. */
+  readonly #firstAskedNs = new Map<string, number>();
 
   get all(): readonly Replica[] {
     return [...this.#byName.values()];
@@ -53,8 +76,21 @@ export class Replicas {
     if (client !== null) return byClient.get(nameOf(client)) ?? null;
 
     const requests = [...byClient.values()];
-    const distinct = new Set(requests.map(({ request, text }) => `${request ?? ""} ${text}`));
+    const distinct = new Set(requests.map(requestNameOf));
     return distinct.size === 1 ? (requests[0] ?? null) : null;
+  }
+
+  /** Whether an entry is this request (`yes`), is an unnamed one that was written after a client sent it (`maybe`), or neither. */
+  isRequest(entry: LogEntry | undefined, request: TracedCommand): Holding {
+    if (entry === undefined) return "no";
+    if ("text" in entry) return sameRequest(entry, request) ? "yes" : "no";
+    return entry.writtenNs >= (this.#firstAskedNs.get(requestNameOf(request)) ?? -Infinity) ? "maybe" : "no";
+  }
+
+  holds(log: TracedLog, request: TracedCommand): Holding {
+    // A request is usually near the end of a log.
+    if (log.findLastIndex((entry) => this.isRequest(entry, request) === "yes") !== -1) return "yes";
+    return log.some((entry) => this.isRequest(entry, request) === "maybe") ? "maybe" : "no";
   }
 
   /** Processes the next event of the trace. */
@@ -64,6 +100,7 @@ export class Replicas {
     switch (event.what) {
       case "ask":
       case "asked":
+        getOrCreate(this.#firstAskedNs, requestNameOf(event.command), () => event.time_ns);
         if (event.command.id !== null)
           getOrCreate(this.#requests, event.command.id, () => new Map()).set(nameOf(event), event.command);
         return;
@@ -76,8 +113,8 @@ export class Replicas {
         replica.state = event.state;
         return;
       case "write":
-        replica.pending = { write: event.write, changes: event.changes };
-        apply(replica.log, event.changes);
+        replica.pending = event;
+        apply(replica.log, event);
         return;
       case "durable":
         if (replica.pending?.write === event.write) makePendingDurable(replica);
@@ -86,6 +123,7 @@ export class Replicas {
         replica.state = null;
         // `kept` means that the write that was under way reached the disk despite the crash.
         if (event.batch === "kept") makePendingDurable(replica);
+        if (event.batch === "torn") tearPending(replica);
         replica.pending = null;
         return;
       default:
@@ -94,17 +132,25 @@ export class Replicas {
 }
 
 function makePendingDurable(replica: Replica): void {
-  apply(replica.disk, replica.pending?.changes ?? []);
+  if (replica.pending !== null) apply(replica.disk, replica.pending);
   replica.pending = null;
 }
 
-function apply(log: TracedLog, changes: readonly TracedChange[]): void {
+/** The trace does not say which part of a torn write has reached the disk, so all that it has changed becomes unnamed. */
+function tearPending({ log, disk, pending }: Replica): void {
+  const unnamed = { writtenNs: pending?.time_ns ?? 0 };
+  for (let index = 0; index < Math.max(log.length, disk.length); index += 1)
+    if (log[index] !== disk[index]) disk[index] = unnamed;
+}
+
+function apply(log: TracedLog, { changes, time_ns: writtenNs }: PendingWrite): void {
+  const unnamed = { writtenNs };
   for (const change of changes) {
     if (change.type === "truncate") log.length = Math.min(log.length, change.length);
     if (change.type !== "append") continue;
     log.length = Math.min(log.length, change.index);
-    // The trace may name only the last commands of a long append. The entries before them are filled with null.
-    while (log.length < change.index + change.count - change.commands.length) log.push(null);
+    // The trace may name only the last commands of a long append. The entries before them stay unnamed.
+    while (log.length < change.index + change.count - change.commands.length) log.push(unnamed);
     log.push(...change.commands);
   }
 }

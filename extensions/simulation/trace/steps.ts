@@ -1,7 +1,7 @@
 // The types that the files of this folder share, and helpers for their sentences. A step is one numbered sentence of
 // the explanation of a violation (`causal-trace.ts`). A breach is a broken rule of consensus (`breaches.ts`).
 import type { TracedCommand, TraceEvent } from "../../../cluster/index.js";
-import type { TracedLog } from "./replicas.js";
+import type { Holding } from "./replicas.js";
 
 /** The trace events of one kind. */
 export type TraceEventOf<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
@@ -73,12 +73,17 @@ export function quoted({ text, request, id }: TracedCommand): string {
   return `“${text}${idNote}”`;
 }
 
-/** A clause that says which nodes have a command on their disks. */
-export function onDisk(holders: readonly string[]): string {
-  const names = new Intl.ListFormat("en-GB").format(holders);
-  return holders.length === 0 ? "it is on no disk" : `it is on the disk of ${names} only`;
+/** A node, and whether its disk has a command. */
+export interface Holder {
+  readonly node: string;
+  readonly holds: Holding;
 }
 
-/** Whether a log may hold this request. An entry that the trace omits could be any request. */
-export const mayHold = (log: TracedLog, { request, text }: TracedCommand): boolean =>
-  log.findLastIndex((entry) => entry === null || (entry.request === request && entry.text === text)) !== -1;
+/** A clause that says on which disks a command is. A disk that only may have it is not stated to have it. */
+export function onDisk(holders: readonly Holder[]): string {
+  if (holders.length === 0) return "it is on no disk";
+  const names = new Intl.ListFormat("en-GB").format(holders.map(({ node }) => node));
+  return holders.every(({ holds }) => holds === "yes")
+    ? `it is on the disk of ${names} only`
+    : `it is on no disk but perhaps that of ${names}`;
+}

@@ -5,6 +5,7 @@
 //
 //   events ─► shapes (`shapes.ts`) ─► those in a cone (`cone.ts`) ─► those in view (`in-view.ts`) ─► `picture.tsx`
 import { useMemo, useState } from "preact/hooks";
+import type { Finding } from "../trace/causal-trace.js";
 import type { Diagram } from "../trace/diagram.js";
 import { faultsDuring, type Span } from "../../../reports/viewer/src/faults.js";
 import { duration, plural } from "../../../reports/viewer/src/format.js";
@@ -42,13 +43,18 @@ export function Messages({ run, content: diagram }: { readonly run: Run; readonl
   const about = subject + omission;
   return (
     <Section id="messages" title="Messages" about={about}>
-      {diagram.causalTrace?.cause != null && (
-        <p class="cause">
-          <strong>Cause:</strong> {diagram.causalTrace.cause}
-        </p>
-      )}
+      {diagram.causalTrace?.finding != null && <FindingText {...diagram.causalTrace.finding} />}
       <InteractiveDiagram run={run} diagram={diagram} />
     </Section>
+  );
+}
+
+function FindingText({ text, isCause }: Finding) {
+  return (
+    <p class="cause">
+      <strong>{isCause ? "Cause:" : "Seen in the trace:"}</strong> {text}
+      {!isCause && <span class="muted"> The trace does not prove that this has led to the violation.</span>}
+    </p>
   );
 }
 
@@ -182,7 +188,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
           <Button onClick={zoomOut}>Further (−)</Button>
           <Button onClick={() => pan(-0.5)}>Earlier</Button>
           <Button onClick={() => pan(0.5)}>Later</Button>
-          <Button onClick={reset}>{diagram.causalTrace === null ? "Where it began (0)" : "The cause (0)"}</Button>
+          <Button onClick={reset}>{diagram.causalTrace === null ? "Where it began (0)" : "The steps (0)"}</Button>
         </div>
         <fieldset class="topics">
           <legend class="hidden">What is shown around the causal trace</legend>
@@ -208,7 +214,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
         ref={holder}
         tabIndex={0}
         role="group"
-        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the cause; the causal trace is listed beside it.`}
+        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the numbered steps; the causal trace is listed beside it.`}
         onKeyDown={onKeyDown}
       >
         {width > 0 && (

@@ -5,7 +5,7 @@ import { fieldOf } from "../../../history/field-of.js";
 import { keysOf, outcomeOk } from "../../encoding/columns.js";
 import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
-import { count, duration, plural, seconds } from "./format.js";
+import { duration, measure, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
 import type { StoredSchedule } from "../../../nemesis/index.js";
 import { levelMeanings } from "./level-meanings.js";
@@ -16,7 +16,10 @@ export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">
 
   const groups = plan.replication > 0 ? Math.floor(plan.nodes / plan.replication) : 0;
   const inGroups = groups > 1 ? ` in ${groups} groups of ${plan.replication}` : "";
-  const rate = plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`;
+  const rate =
+    plan.rate_per_s === "max"
+      ? "the highest rate"
+      : `${measure(plan.rate_per_s, "")} ${plan.rate_per_s === 1 ? "operation" : "operations"}/s`;
   // Some runs get their faults only while they run, as when Minos tries many random short runs or replays one. Their
   // plans list no faults although they had some, so the phrase must not say "0 faults planned".
   const faultCount = plannedFaultCount(plan.nemesis);

@@ -15,7 +15,8 @@ export interface FaultSpan extends Span {
 }
 
 /** Whether Minos saw the fault take effect at its target. */
-export const isConfirmed = ({ state }: FaultRecord): boolean => state !== "unconfirmed" && state !== "skipped";
+export const isConfirmed = ({ state }: Pick<FaultRecord, "state">): boolean =>
+  state !== "unconfirmed" && state !== "skipped";
 
 /** A fault's title for places with little room. The title of a partition loses its leading word "partition". */
 export const shortFaultTitle = ({ kind, title }: FaultRecord): string =>

@@ -6,18 +6,19 @@
 //   n3    follower
 //
 // The numbers are those of the proof below the story.
+import { nearest } from "../../order.js";
 import type { LeaderRecord } from "../../payload.js";
 import { fitted, textShape, type Ink, type Shape } from "../../picture/shapes.js";
 import type { Story } from "../../story/story.js";
-import { targetText, type FaultSpan, type Span } from "./faults.js";
-import { timeTicks } from "./format.js";
+import { faultsDuring, targetText, type FaultSpan, type Span } from "./faults.js";
+import { plural, timeTicks } from "./format.js";
 import { badgeOf, coreOf, operationOf, type Run } from "./run.js";
 
 const faultHeight = 15;
 const laneHeight = 24;
 const axisHeight = 20;
 const padding = 6;
-/** The drawing has at most this many faults, which are the last ones, and this many nodes. */
+/** The drawing has at most this many faults, first of all those that the story tells, and this many nodes. */
 const maxFaults = 5;
 const maxLanes = 6;
 
@@ -47,7 +48,16 @@ interface Axis extends Span {
 
 /** The properties of a `Drawing`, or null if the story has neither faults nor roles to show. */
 export function storyDrawingOf(run: Run, story: Story) {
-  const faults = run.faults.filter(({ record }) => story.faults.includes(record.fault)).slice(-maxFaults);
+  // A node that gives no answer would seem to hang, if the picture lacked a fault of that time.
+  const during = faultsDuring(run.faults, story.fromNs, story.toNs);
+  const all = run.faults.filter((fault) => story.faults.includes(fault.record.fault) || during.includes(fault));
+  const faults = nearest(
+    all,
+    maxFaults,
+    ({ record, toNs }) => (story.faults.includes(record.fault) ? 0 : run.endNs) - toNs,
+  );
+  const omission =
+    all.length > maxFaults ? `and ${plural(all.length - maxFaults, "more fault")}, which the timeline shows` : null;
   const group = run.payload.groups.find((candidate) => candidate.group === story.group);
   if (faults.length === 0 && (group?.nodes.length ?? 0) < 2) return null;
 
@@ -56,7 +66,7 @@ export function storyDrawingOf(run: Run, story: Story) {
   const members = group?.nodes.map(({ node }) => node) ?? [];
   const nodes = [...new Set([...members, ...nodesOfProof])].slice(0, maxLanes);
 
-  const lanesTop = padding + faults.length * faultHeight + 2;
+  const lanesTop = padding + (faults.length + Number(omission !== null)) * faultHeight + 2;
   const bottom = lanesTop + nodes.length * laneHeight;
   const laneY = (node: string): number => lanesTop + nodes.indexOf(node) * laneHeight;
 
@@ -80,7 +90,8 @@ export function storyDrawingOf(run: Run, story: Story) {
       stroke: "bad",
     };
     const faultBars = faults.flatMap((fault, index) => drawFault(axis, fault, padding + index * faultHeight));
-    return [...drawTicks(axis, bottom), ...faultBars, ...lanes, violationLine, ...badges];
+    const note = omission === null ? [] : [textShape(axis.left, lanesTop - 7, omission, "muted", small)];
+    return [...drawTicks(axis, bottom), ...faultBars, ...note, ...lanes, violationLine, ...badges];
   };
 
   const label =

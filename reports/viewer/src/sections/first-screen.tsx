@@ -7,7 +7,7 @@ import { isRecorded } from "../../../payload.js";
 import type { Confirmation } from "../../../story/confirmation.js";
 import { introductionOfLogLine, withCode } from "../../../story/phrases.js";
 import type { Story } from "../../../story/story.js";
-import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
+import { kindsOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { Button, Drawing, PlainButton } from "../components.js";
 import { brokenPromiseOf, describeTrials, testedSystemOf } from "../facts.js";
@@ -18,7 +18,7 @@ import { jumpTo, jumpToTimeline, showViolation } from "../show-in-timeline.js";
 import { storyDrawingOf } from "../story-drawing.js";
 import type { RunViewProperties, SectionProperties } from "../view.js";
 import { SourcedStatement } from "./sourced.js";
-import { SummaryOfRun } from "./summary.js";
+import { Commands, SummaryOfRun } from "./summary.js";
 import { Figure } from "./panels.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
@@ -157,11 +157,11 @@ function StoryText({ circumstances, outcome, figure }: Story) {
 
 /** The remarks on the story, what is known about its violation from elsewhere, and where to look next. */
 function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { readonly violation: Violation }) {
-  const { verdict, plan } = run.payload;
+  const { verdict, plan, summary } = run.payload;
   const { documented, known } = violation;
   const isSuspicion = story.confirmation === null && story.faults.length > 0 && !isRecorded(plan) && !isVirtual(run);
   const suspicion = isSuspicion ? ["These faults are only suspects, until shrinking shows that they are needed."] : [];
-  const remarks = [...describeTrials(violation), ...story.remarks, ...suspicion, ...describeFurtherViolations(verdict)];
+  const remarks = [...describeTrials(violation), ...story.remarks, ...suspicion, ...summary.violations.notes];
   const reasonCount = verdict.unknown.length + verdict.warnings.length;
 
   const showTimeline = (): void => {
@@ -188,6 +188,7 @@ function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { 
         <Button onClick={showTimeline}>Show it in the timeline</Button>
         {!isRecorded(plan) && !isVirtual(run) && <Button onClick={showLogs}>Show the logs of that time</Button>}
       </p>
+      <Commands commands={summary.commands.filter(({ label }) => label === "next")} />
     </>
   );
 }
@@ -213,7 +214,7 @@ function Meaning({ run }: { readonly run: Run }) {
 
   return (
     <>
-      <p class="sentence value-text">{meaningOf(verdict)}</p>
+      <p class="sentence value-text">{run.payload.summary.headline}</p>
       {[...knownBugs.values()].map(
         (known) => known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />,
       )}

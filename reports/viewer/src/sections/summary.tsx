@@ -1,11 +1,12 @@
-// The summary of a run: a row of tiles with numbers, what it did not test, its plan, and the command that repeats it.
+// The summary of a run: a row of tiles with numbers, what it did not test, its plan, and the commands that it offers.
 import { useState } from "preact/hooks";
+import type { Validity } from "../../../../checker/index.js";
 import { areTransactions } from "../../../encoding/columns.js";
 import { isRecorded } from "../../../payload.js";
+import type { OfferedCommand, StrengthStanding, Tally } from "../../../summary.js";
 import { figuresOf, isolationOf } from "../../../verdict-labels.js";
 import { Button, Section } from "../components.js";
 import { planPhrases, versionsOf } from "../facts.js";
-import { isConfirmed } from "../faults.js";
 import { count, duration, plural } from "../format.js";
 import { isVirtual, type Run } from "../run.js";
 import { notTestedSentences } from "./not-tested.js";
@@ -23,6 +24,14 @@ function CopyButton({ text }: { readonly text: string }) {
       {copied ? "copied" : "copy"}
     </Button>
   );
+}
+
+export function Commands({ commands }: { readonly commands: readonly OfferedCommand[] }) {
+  return commands.map(({ label, command }) => (
+    <p key={label} class={`command ${label}`}>
+      <span class="muted">{label}:</span> <code>{command}</code> <CopyButton text={command} />
+    </p>
+  ));
 }
 
 /** The small text in the tile "length": when the run began, or else what kind of clock measured its length. */
@@ -44,7 +53,7 @@ interface Fact {
 }
 
 function operationsFact(run: Run): Fact {
-  const { operations, ok, fail, info } = run.payload.verdict.counts;
+  const { operations, ok, fail, info } = run.payload.summary.counts;
   return {
     name: areTransactions(run.operations) ? "transactions" : "operations",
     value: count(operations),
@@ -52,51 +61,45 @@ function operationsFact(run: Run): Fact {
   };
 }
 
-function faultsFact({ payload: { plan, faults } }: Run): Fact | null {
+function faultsFact({ payload: { plan, summary } }: Run): Fact | null {
   if (isRecorded(plan)) return null;
-  const confirmed = faults.filter(isConfirmed).length;
-  const value = `${confirmed} of ${faults.length}`;
-  return { name: "faults confirmed", value, detail: "seen at their targets", isAlarming: confirmed < faults.length };
+  const { confirmed, recorded } = summary.faults;
+  const value = `${confirmed} of ${recorded}`;
+  return { name: "faults confirmed", value, detail: "seen at their targets", isAlarming: confirmed < recorded };
+}
+
+function tallyFact(name: string, { judged, violated, unknown }: Tally, valid: Validity): Fact | null {
+  if (judged === 0) return null;
+  const isAlarming = violated + unknown > 0;
+  const detail =
+    valid === "unknown" && !isAlarming
+      ? "none in violation, but the run is unknown"
+      : `${count(violated)} in violation · ${count(unknown)} unknown`;
+  return { name, value: count(judged), detail, isAlarming };
 }
 
 /** What was judged: several workloads, an isolation level, or a number of keys. */
-function judgedFact(run: Run): Fact | null {
-  const { workloads } = run.payload.verdict;
-  if (workloads !== undefined) {
-    const violated = workloads.filter(({ valid }) => valid === false).length;
-    const unknown = workloads.filter(({ valid }) => valid === "unknown").length;
-    const detail = `${violated} in violation · ${unknown} unknown`;
-    return { name: "workloads judged", value: count(workloads.length), detail, isAlarming: violated + unknown > 0 };
-  }
+function judgedFact({ payload: { verdict, summary }, operations }: Run): Fact | null {
+  if (verdict.workloads !== undefined) return tallyFact("workloads judged", summary.workloads, verdict.valid);
 
-  const { level, valid } = isolationOf(run.payload.verdict) ?? {};
-  if (level !== undefined) {
-    const detail = `across ${plural(run.operations.keys.length, "key")}`;
-    return { name: "checked for", value: levelName(level), detail, isAlarming: valid !== true };
-  }
-  if (run.keyRows.length === 0) return null;
-
-  const invalidKeys = run.keyRows.filter((key) => key.valid === false).length;
-  const unknownKeys = run.keyRows.filter((key) => key.valid === "unknown").length;
-  const detail = `${count(invalidKeys)} in violation · ${count(unknownKeys)} unknown`;
-  return { name: "keys judged", value: count(run.keyRows.length), detail, isAlarming: invalidKeys + unknownKeys > 0 };
+  const { level, valid } = isolationOf(verdict) ?? {};
+  if (level === undefined) return tallyFact("keys judged", summary.keys, verdict.valid);
+  const detail = `across ${plural(operations.keys.length, "key")}`;
+  return { name: "checked for", value: levelName(level), detail, isAlarming: valid !== true };
 }
 
 /** The tile "test strength": whether the run met its requirements, such as a minimum number of operations. */
-function strengthFact({ payload: { plan, verdict } }: Run): Fact {
-  const name = "test strength";
-  const missed = verdict.strength.filter(({ enough }) => !enough).length;
-  // A violation is certain however weak the test was.
-  if (verdict.valid === false) return { name, value: "not needed", detail: "the violation stands without it" };
-
-  const isAlarming = missed > 0;
-  if (isRecorded(plan))
-    return { name, value: "not judged", detail: plural(verdict.strength.length, "measure"), isAlarming };
-
-  // `not-asked` marks a requirement that does not apply to this run.
-  const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
-  const detail = `${required - missed} of ${plural(required, "requirement")} met`;
-  return { name, value: isAlarming ? "too weak" : "sufficient", detail, isAlarming };
+function strengthFact({ payload: { summary, verdict } }: Run): Fact {
+  const { standing, met, required } = summary.strength;
+  const ofRequirements = `${met} of ${plural(required, "requirement")} met`;
+  const details: Record<StrengthStanding, string> = {
+    sufficient: ofRequirements,
+    "too weak": met < required ? ofRequirements : "for the reasons above",
+    "not shown": "the run is unknown",
+    "not needed": "the violation stands without it",
+    "not judged": plural(verdict.strength.length, "measure"),
+  };
+  return { name: "test strength", value: standing, detail: details[standing], isAlarming: standing === "too weak" };
 }
 
 function Facts({ run }: { readonly run: Run }) {
@@ -130,7 +133,7 @@ function Facts({ run }: { readonly run: Run }) {
 }
 
 export function SummaryOfRun({ run }: { readonly run: Run }) {
-  const { verdict, rerun } = run.payload;
+  const { verdict, summary } = run.payload;
   const notTested = notTestedSentences(verdict);
 
   return (
@@ -147,9 +150,7 @@ export function SummaryOfRun({ run }: { readonly run: Run }) {
         </details>
       )}
       <p class="plan">{[...planPhrases(run.payload), ...versionsOf(run)].join(" · ")}</p>
-      <p class="rerun">
-        <span class="muted">rerun:</span> <code>{rerun}</code> <CopyButton text={rerun} />
-      </p>
+      <Commands commands={summary.commands} />
     </>
   );
 }

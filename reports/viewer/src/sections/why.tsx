@@ -165,15 +165,13 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
 
 export function Why({ run, story, viewModel }: SectionProperties) {
   const { violations } = run.payload.verdict;
+  const { listed, partial } = run.payload.summary.violations;
+  const amount = plural(listed, run.payload.verdict.valid === false ? "violation" : "suspicion");
   const [showsAll, setShowsAll] = useState(false);
   const outcome = story?.outcome.join(" ") ?? "";
   const shown = showsAll ? violations : violations.slice(0, initiallyShown);
   return (
-    <Section
-      id="why"
-      title="Why"
-      about={plural(violations.length, run.payload.verdict.valid === false ? "violation" : "suspicion")}
-    >
+    <Section id="why" title="Why" about={partial ? `${amount} shown; the history may have more` : amount}>
       {shown.map((violation, index) => (
         <ViolationDetails
           key={index}
