@@ -5,6 +5,7 @@ import { basename, relative } from "node:path";
 import { orElse } from "../common/index.js";
 import {
   quoted,
+  readStoredPlan,
   runDirectoryAt,
   runOptions,
   type OptionName,
@@ -149,12 +150,10 @@ const canRepeatWithFlags = (provenance: Provenance | null): provenance is Proven
 /** The command that repeats the stored run in this folder. */
 export function rerunOfStored(folder: string): string {
   const planFile = `${folder}/plan.json`;
-  const replayFile = `${folder}/${basename(runDirectoryAt(folder).replayFile)}`;
+  const directory = runDirectoryAt(folder);
   try {
-    const plan = readPlanFields(planFile);
-    return existsSync(replayFile)
-      ? commandOnFile("minos replay", replayFile, plan)
-      : commandOnFile("minos run --plan", planFile, plan);
+    if (!existsSync(directory.replayFile)) return commandOnFile("minos run --plan", planFile, readPlanFields(planFile));
+    return commandOnFile("minos replay", `${folder}/${basename(directory.replayFile)}`, readStoredPlan(directory));
   } catch {
     // The plan cannot be read. The user learns why by running the command.
     return `minos run --plan ${quoted(planFile)}`;

@@ -43,6 +43,8 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
    * which it does in a simulation, and for programs that speak the protocol of Jepsen's Maelstrom.
    */
   readonly trace?: TraceDocument;
+  /** The command that prints that trace. */
+  readonly traceCommand?: string;
   /** The command line that repeats this run. */
   readonly rerun: string;
   /** The commands that the run offers beside that one. */
@@ -149,6 +151,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     verdict,
     summary: summaryOf({ ...input, faults, isRecorded: isRecorded(plan) }),
     rerun: input.rerun,
+    traceCommand: input.traceCommand,
     run: {
       id: header?.run ?? plan.name,
       startedAt: header?.startedAt ?? "",

@@ -18,10 +18,9 @@ export {
   ownerSentences,
   stillHolding,
   systemOfPlan,
-  violationTitle,
 } from "./verdict-labels.js";
 export { gatherFaults } from "./gather.js";
-export { summaryOf, type OfferedCommand, type ReportSummary } from "./summary.js";
+export { summaryOf, violationTitle, type OfferedCommand, type ReportSummary } from "./summary.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { FaultRecord, GroupRecord, ReportPlan, ReportSubject } from "./payload.js";
 export { decodeReport } from "./decode-report.js";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../cluster/index.js";
 import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
-import { metrics, readSeries, valueAt } from "./viewer/src/nodes/series.js";
+import { readingAt, readSeries } from "./viewer/src/nodes/series.js";
 
 const [n1, n2] = nodeNames(2) as [NodeName, NodeName];
 
@@ -57,8 +57,8 @@ test("a node that reports no decided entries is not shown as silent, and nothing
     [null, [1]],
     [null, [1]],
   ]);
-  const values = readSeries(nodes).map((one) => metrics.map((metric) => [metric, valueAt(one, metric, 0)]));
-  expect(Object.fromEntries(values[0] ?? [])).toEqual({
+  const values = readSeries(nodes).map((node) => readingAt(node, 0, null).values);
+  expect(values[0]).toEqual({
     behind: null,
     decided: null,
     cpu: null,
@@ -70,7 +70,7 @@ test("a node's state at a moment is its latest sample, and its lag is relative t
   const samples = [sample(n1, 0, 5), sample(n1, 100, 9), sample(n2, 50, 5), sample(n2, 150, 6), sample(n2, 250, null)];
   const nodes = readSeries(gatherNodes(samples));
   const statesAt = (ms: number) =>
-    nodes.map((node) => ({ decided: valueAt(node, "decided", ms * 1e6), behind: valueAt(node, "behind", ms * 1e6) }));
+    nodes.map((node) => readingAt(node, ms * 1e6, null).values).map(({ decided, behind }) => ({ decided, behind }));
 
   expect(statesAt(60)).toEqual([
     { decided: 5, behind: 0 },
@@ -81,4 +81,14 @@ test("a node's state at a moment is its latest sample, and its lag is relative t
     { decided: 6, behind: 3 },
   ]);
   expect(statesAt(300)[1]).toEqual({ decided: null, behind: null });
+});
+
+test("a reading says when it was measured, and the trace takes the place of a poll at its own moment", () => {
+  const nodes = readSeries(gatherNodes([sample(n1, 100, 5)]));
+  const traced = { timeNs: 180e6, nodes: [{ node: n1, decided: 5, behind: 15 }] };
+
+  expect([170e6, 180e6].flatMap((ns) => nodes.map((node) => readingAt(node, ns, traced)))).toMatchObject([
+    { timeNs: 100e6, isTraced: false, values: { behind: 0 } },
+    { timeNs: 180e6, isTraced: true, values: { behind: 15 } },
+  ]);
 });

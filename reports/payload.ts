@@ -75,6 +75,8 @@ export interface RecordedFile {
   /** The assumptions behind the verdict, a few words each. */
   readonly assumed: readonly string[];
   readonly clock: PageClock;
+  /** Where operations stand in the file, such as "line 12", by row. A long history has this only for some. */
+  readonly places?: Readonly<Record<number, string>>;
 }
 
 export function isRecorded(plan: ReportPlan | RecordedFile): plan is RecordedFile {
@@ -210,6 +212,8 @@ export interface Payload {
   readonly environment: JsonValue;
   readonly verdict: PayloadVerdict;
   readonly summary: ReportSummary;
+  /** The command that prints the whole trace, if the run has one. */
+  readonly traceCommand?: string | undefined;
   /** The command line that repeats the run. */
   readonly rerun: string;
   /** Facts from the header of the history. */

@@ -22,6 +22,8 @@ export interface RecordedHistory {
   /** What the file's times count: nanoseconds, lines or events. */
   readonly clock: Reading["clock"];
   readonly events: ReadonlyList<HistoryEvent>;
+  /** Where some operations stand in the file, such as "line 12", by their index. */
+  readonly places?: Readonly<Record<number, string>>;
   /** The model against which the history was checked, or null if there was none. */
   readonly model: string | null;
   /** The model's initial value. */
@@ -80,7 +82,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
     initial,
     keyed,
   };
-  const plan: RecordedFile = { on: "file", name, build: null, assumed, clock };
+  const plan: RecordedFile = { on: "file", name, build: null, assumed, clock, places: history.places ?? {} };
 
   // The new header comes first. If the file has a header of its own, that one event is skipped.
   const replacedHeaders = events.at(0)?.type === "header" ? 1 : 0;

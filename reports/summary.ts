@@ -1,10 +1,10 @@
 // The *report summary* holds what Minos counts and concludes about one run. The terminal, the page and the JSON each
 // format this one value, and JUnit gets the terminal's lines. So no view counts by itself, and none can contradict another.
 import { failuresOf, groupBy, keepsBound } from "../checker/index.js";
-import type { KeyResult, Verdict } from "../checker/index.js";
-import { canonical } from "../history/index.js";
+import type { KeyResult, Verdict, Violation } from "../checker/index.js";
+import { asWritten, canonical } from "../history/index.js";
 import type { FaultRecord } from "./payload.js";
-import { describeFurtherViolations, meaningOf, violationTitle } from "./verdict-labels.js";
+import { describeFurtherViolations, isAboutKey, meaningOf } from "./verdict-labels.js";
 import { isConfirmed } from "./viewer/src/faults.js";
 
 /** A command that a result offers. `next` is the one that Minos recommends. */
@@ -98,6 +98,18 @@ export function withGapsOf({ unknown }: Pick<Verdict, "unknown">): (result: KeyR
     const reason = gaps.size > 0 && result.valid === true ? gaps.get(canonical(result.key)) : undefined;
     return reason === undefined ? result : { ...result, valid: "unknown", reason };
   };
+}
+
+/**
+ * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
+ */
+export function violationTitle(violation: Violation): string {
+  const { key, counterexample } = violation;
+  const name = violation.name ?? violation.class;
+  const anomalyName = counterexample?.name ?? name;
+
+  if (anomalyName !== name) return `${anomalyName} (${violation.class})`;
+  return isAboutKey(violation) ? `${name} (key ${asWritten(key)})` : name;
 }
 
 const tallyOf = (results: readonly Pick<Verdict, "valid">[]): Tally => ({

@@ -193,9 +193,9 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
       .poll(async () => await page.evaluate<string>("location.hash"))
       .toMatch(/^#timeline\?.*find=outcome%3Aok.*op=\d+/);
     const address = await page.evaluate<string>("location.hash");
-    await page.evaluate("location.hash = '#keys'");
+    await page.locator("nav a[href='#keys']").click();
     await expect.poll(async () => await page.evaluate<string>("location.hash")).toMatch(/^#keys\?from=.*op=\d+/);
-    expect(await viewOf(page)).toEqual(left);
+    expect(await viewOf(page)).toEqual({ ...left, place: "keys", hoverNs: null });
     await close();
     const other = await open(run, { address });
     const found = await viewOf(other);

@@ -1,6 +1,5 @@
 // The words and signs for verdicts. The report, the pictures and the terminal share them, so that all say the same.
 import type { CheckerResult, Owner, UnknownReason, Verdict, Violation } from "../checker/index.js";
-import { asWritten } from "../history/canonical.js";
 import type { ReportPlan } from "./payload.js";
 
 /** The headline for each reason of an unknown verdict. */
@@ -56,18 +55,6 @@ const classesOfOneId: ReadonlySet<string> = new Set([
 /** Whether the title of a violation should name its key. */
 export const isAboutKey = (violation: Violation): boolean =>
   violation.key !== null && !classesOfOneId.has(violation.class);
-
-/**
- * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
- */
-export function violationTitle(violation: Violation): string {
-  const { key, counterexample } = violation;
-  const name = violation.name ?? violation.class;
-  const anomalyName = counterexample?.name ?? name;
-
-  if (anomalyName !== name) return `${anomalyName} (${violation.class})`;
-  return isAboutKey(violation) ? `${name} (key ${asWritten(key)})` : name;
-}
 
 /**
  * Says that the anomalies of transactions are examples. Their checker keeps one of each kind, and stops looking once it

@@ -112,6 +112,14 @@ describeInBrowser("the site", (suite) => {
     expect(withoutAnchor(page.url())).toBe(`${home}docs/${name}.html`);
   });
 
+  test("drawings and output keep their lines, and only commands wrap", async () => {
+    const page = await open(`${home}docs/start.html`);
+    const whiteSpaceOf = (language: string): Promise<string> =>
+      page.evaluate(`getComputedStyle(document.querySelector(".language-${language} pre code")).whiteSpace`);
+
+    expect([await whiteSpaceOf("text"), await whiteSpaceOf("sh")]).toEqual(["pre", "pre-wrap"]);
+  });
+
   test("the address of a page that has moved leads to its new place", async () => {
     const page = await open(`${home}docs/campaigns.html`);
 

@@ -90,7 +90,9 @@ function resultOf(directory: string, verdict: Verdict) {
 
 /** The results in one sentence, such as `3 runs: 2 valid, 1 violation; 1 find`. */
 export function describeResults({ runs, finds, batches }: StoredResults): string {
-  const counts = [...groupBy(runs, labelOf)].map(([label, alike]) => `${alike.length} ${label}`);
+  const counts = [...groupBy(runs, labelOf)].map(([label, alike]) =>
+    label === "violation" ? plural(alike.length, label) : `${alike.length} ${label}`,
+  );
   const parts = [`${plural(runs.length, "stored run")}${runs.length === 0 ? "" : ":"} ${counts.join(", ")}`.trim()];
   if (finds.length > 0) parts.push(countCards(finds));
 

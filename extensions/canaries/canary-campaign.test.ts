@@ -62,7 +62,7 @@ test("a caught canary counts even if its run is interrupted later", () => {
 });
 
 test("a workload without cas has no cas canary, and canaries go round the campaign's plans", () => {
-  expect(whyNotApplicable("forked-cas", ["get", "put"])).toBe("there is no cas");
+  expect(whyNotApplicable("forked-cas", ["get", "put"])).toBe('the workload has no function "cas"');
   const functions: Readonly<Record<string, readonly string[]>> = {
     a: ["get", "put", "cas", "leads"],
     b: ["get", "put"],
@@ -73,7 +73,7 @@ test("a workload without cas has no cas canary, and canaries go round the campai
   const without = planCanary(["b"], (cell) => functions[cell] ?? []);
   expect(without.runs).toHaveLength(6);
   expect(without.notApplicable).toEqual([
-    { canary: "forked-cas", why: "there is no cas" },
-    { canary: "lingering-leader", why: "there is no leads" },
+    { canary: "forked-cas", why: 'the workload has no function "cas"' },
+    { canary: "lingering-leader", why: 'the workload has no function "leads"' },
   ]);
 });

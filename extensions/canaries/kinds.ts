@@ -99,7 +99,9 @@ export function whyNotApplicable(canary: CanaryName, functions: readonly string[
   if (canaryKinds[canary].fitsLogs === true && hasLogs) return null;
   if (canaryKinds[canary].fitsEffects === true && functions.includes("submit")) return null;
   const missing = canaryKinds[canary].needs.filter((name) => !functions.includes(name));
-  return missing.length === 0 ? null : `there is no ${missing.join(" and no ")}`;
+  return missing.length === 0
+    ? null
+    : `the workload has no function ${missing.map((name) => `"${name}"`).join(" and no ")}`;
 }
 
 /** An operation on its way from the run to its client. */

@@ -49,6 +49,7 @@ function judgeAsRead(file: TransactionDocument, settings: DocumentSettings): Jud
       get operations() {
         return operationsOfTransactions(history);
       },
+      placeOf: history.placeOf,
     },
     verdict,
     assumed: {

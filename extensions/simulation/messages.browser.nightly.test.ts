@@ -2,12 +2,34 @@
 import { expect, test } from "vitest";
 import { describeInBrowser } from "../../reports/testing/browser-suite.js";
 import type { OpenOptions } from "../../reports/testing/browser.js";
+import { expectAddressToHoldView } from "../../reports/testing/random-reader.js";
 import { sampleRun } from "../../reports/testing/sample-run.js";
 import { command, lateAccept, TraceWriter } from "./trace/testing/sample-trace.js";
 
 describeInBrowser("the space-time diagram in a browser", (suite) => {
   const run = sampleRun({ outcome: "stale read", ratePerSecond: 50 });
   const open = (trace: ReturnType<typeof lateAccept>, options?: OpenOptions) => suite.open({ ...run, trace }, options);
+
+  test.each([1, 2, 3])(
+    "after random clicks and keys with seed %i, its address shows the same in a new page",
+    async (seed) => {
+      const page = await open(lateAccept(true));
+      await expectAddressToHoldView(page, await suite.openAddress("about:blank"), seed, 4);
+    },
+  );
+
+  test("follows the span of the timeline, and the section of the logs points to the trace", async () => {
+    const simulated = {
+      ...run,
+      environment: { virtual_time: true },
+      trace: lateAccept(true),
+      traceCommand: "minos trace run",
+    };
+    const page = await suite.open(simulated, { address: "#messages?from=0.015&to=0.025" });
+
+    expect(await page.locator("#messages details summary").innerText()).toContain("10.0 ms in view");
+    expect(await page.locator("#logs code").innerText()).toBe("minos trace run");
+  });
 
   test("names the cause, numbers the causal trace on the lanes and beside them, and goes by keys from event to event", async () => {
     const page = await open(lateAccept(true));

@@ -53,7 +53,12 @@ export interface DocumentSettings {
 
 export interface JudgedDocument {
   /** The history in the form that was judged. */
-  readonly document: { readonly events: ReadonlyList<HistoryEvent>; readonly operations: ReadonlyList<Operation> };
+  readonly document: {
+    readonly events: ReadonlyList<HistoryEvent>;
+    readonly operations: ReadonlyList<Operation>;
+    /** Where the operation with this index ends in the file, such as "line 12". Null if that is not known. */
+    readonly placeOf: ((operation: number) => string) | null;
+  };
   readonly verdict: Verdict;
   /** What the verdict rests on, such as the model and the initial value. */
   readonly assumed: Assumed;
@@ -230,7 +235,11 @@ function resultOf(
   // No model gets to see a history whose extension is missing.
   const isJudged = !verdict.unknown.some(({ cause }) => cause === "missing-extension");
   const assumed = assumedOf(document, isJudged ? chosen : null);
-  return { document: { events: packed.events, operations: packed }, verdict, assumed, advice };
+  const placeOf = (index: number): string => {
+    const { callEvent = 0, returnEvent = null } = packed.at(index) ?? {};
+    return `line ${document.placeOf(returnEvent ?? callEvent).line}`;
+  };
+  return { document: { events: packed.events, operations: packed, placeOf }, verdict, assumed, advice };
 }
 
 /** The result for a history that is not judged. Its verdict is unknown. */

@@ -8,6 +8,17 @@ import type { JudgedDocument } from "./judge-document.js";
 import { describeAssumed } from "./assumed.js";
 import { checkCommand } from "./check-command.js";
 
+/** The places of all operations would be larger than the rest of a long history's report. */
+const maxPlaces = 20_000;
+
+/** The places of the first operations, and of those of the violations. */
+function placesOf({ document: { placeOf }, verdict }: JudgedDocument): Readonly<Record<number, string>> {
+  if (placeOf === null) return {};
+  const first = Array.from({ length: Math.min(verdict.counts.operations, maxPlaces) }, (_, index) => index);
+  const indices = [...first, ...verdict.violations.flatMap(({ operations }) => operations)];
+  return Object.fromEntries(indices.map((index) => [index, placeOf(index)]));
+}
+
 /** Builds the report's input. `asked` holds the user's read options. */
 export function documentReport(file: string, asked: ReadOptions, judged: JudgedDocument): ReportInput {
   const { document, verdict, assumed } = judged;
@@ -16,6 +27,7 @@ export function documentReport(file: string, asked: ReadOptions, judged: JudgedD
     assumed: describeAssumed(assumed),
     clock: assumed.clock,
     events: document.events,
+    places: placesOf(judged),
     model: assumed.model,
     initial: assumed.initial,
     keyed: assumed.keys !== null,

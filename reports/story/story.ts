@@ -39,6 +39,8 @@ export interface Story extends Span {
   readonly remarks: readonly string[];
   /** The picture that an extension shows in place of the operations, or null. A story with a figure is kept short. */
   readonly figure: StoryFigure | null;
+  /** The figures of the next few violations, each with its index in the verdict. */
+  readonly furtherFigures?: readonly (Pick<StoryFigure, "id" | "content"> & { readonly violation: number })[];
   /** The advice that stands apart from a story with a figure. Any other story has its advice in `outcome`. */
   readonly advice: readonly string[];
   /** The log lines and events that set this time apart from the rest of the run, the most unusual first. */

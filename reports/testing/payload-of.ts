@@ -4,6 +4,7 @@ import { unpackSections } from "../encoding/pack-sections.js";
 import type { LogTable } from "../logs/entries.js";
 import { dataElements, type Payload } from "../payload.js";
 import type { Story } from "../story/story.js";
+import { decodeRun, type Run } from "../viewer/src/run.js";
 
 function bytesOf(html: string, id: string): Buffer {
   const [, data = ""] =
@@ -18,3 +19,6 @@ export function payloadOf(html: string) {
   const story = JSON.parse(String(inflateRawSync(bytesOf(html, dataElements.story)))) as Story | null;
   return { payload, sections, logs, story };
 }
+
+/** The run as the page decodes it. */
+export const runOf = (html: string): Run => decodeRun(unpackSections(bytesOf(html, dataElements.payload)));

@@ -5,10 +5,11 @@ import { existsSync } from "node:fs";
 import * as v from "valibot";
 import { failuresOf, type Verdict } from "../../checker/index.js";
 import type { StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
+import { fromHere } from "../../common/index.js";
 import { openSource, orMalformed, readOwnHistory, type HistoryDocument } from "../../history/index.js";
 import { builtInKinds } from "../../nemesis/index.js";
 import type { OfferedCommand, ReportInput } from "../../reports/index.js";
-import { asTyped } from "../command-line.js";
+import { asTyped, quoted } from "../command-line.js";
 import type { Environment } from "../environment.js";
 import type { Plan } from "../prepare/plan.js";
 import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
@@ -47,6 +48,8 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     environment?.virtual_time === true ? [] : logsOf({ ...run, verdict }, environment?.clock_zero_unix_ms ?? null);
   const trace = orDamage(() => readTrace(directory));
 
+  const traceCommand = asTyped(`minos trace ${quoted(fromHere(directory.path))}`);
+
   const damagedFiles = [run.environment, trace].filter((part) => part instanceof DamagedFile);
   const warnings = damagedFiles.map(({ brief }) => `${brief}, so the report leaves it out`);
   return {
@@ -57,7 +60,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     status: samples,
     logs,
     readLines: (fileName) => readJsonLines(join(directory.path, fileName)),
-    ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
+    ...(trace === null || trace instanceof DamagedFile ? {} : { trace, traceCommand }),
     rerun: asTyped(rerun),
     next: next.map(({ label, command }) => ({ label, command: asTyped(command) })),
   };

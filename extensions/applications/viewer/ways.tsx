@@ -1,8 +1,8 @@
 // Draws the ways of two ids (extensions/applications/way/way.ts) as sequence diagrams. They are lists in HTML, so that a long statement
 // wraps on a phone, and a reader can copy it or search for it. Each row tells the style sheet where its arrow lies.
-import { useState } from "preact/hooks";
 import { abbreviated, isArrow, isDisturbed, lifelinesOf, rowsOf, truncated } from "../way/way.js";
 import { titleOfEffect, titleOfLifeline, type Step, type Way, type Ways } from "../way/way.js";
+import { useFlag } from "../../../reports/viewer/src/choices.js";
 import { PlainButton } from "../../../reports/viewer/src/components.js";
 import { seconds } from "../../../reports/viewer/src/format.js";
 
@@ -71,7 +71,7 @@ function StepRow({ step, lifelines, showsAll }: StepProperties) {
 }
 
 function Diagram({ way, isFailed }: { readonly way: Way; readonly isFailed: boolean }) {
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, setShowsAll] = useFlag(isFailed ? "whole-way" : "whole-other-way");
   const lifelines = lifelinesOf(way.steps);
   const toggle = (): void => setShowsAll(!showsAll);
 

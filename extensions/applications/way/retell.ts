@@ -10,6 +10,9 @@ import { withWayOfId } from "./follow.js";
 import { isMissingEffect } from "./sentences.js";
 import { withStoppedRequests } from "./stopped-requests.js";
 
+/** Following an id takes a pass over all requests, so only this many violations after the first get a diagram. */
+const maxFurtherFigures = 4;
+
 /** Adds to a story what the page does not carry: the requests between services, and the calls to the outside service. */
 export function withTraffic(story: Story, { run, logs, input }: StorySources): Story {
   const { verdict, events, faultKinds } = input;
@@ -28,5 +31,12 @@ export function withTraffic(story: Story, { run, logs, input }: StorySources): S
   const told = withWayOfId(story, scene, logs, { effects, requests });
   // A backlog puts the loss itself in doubt, so it belongs to the outcome, which a confirmed find tells too.
   const ofBacklog = isMissingEffect(scene) ? remarksOnBacklog(effects, requests, history.others) : [];
-  return withStoppedRequests({ ...told, outcome: [...told.outcome, ...ofBacklog] }, scene, history, requests);
+  const furtherFigures = verdict.violations.slice(1, 1 + maxFurtherFigures).flatMap((further, position) => {
+    if (further.checker !== violation.checker) return [];
+    const { figure } = withWayOfId(story, sceneOf(run, further, faultKinds), logs, { effects, requests });
+    return figure === null ? [] : { id: figure.id, content: figure.content, violation: position + 1 };
+  });
+
+  const outcome = [...told.outcome, ...ofBacklog];
+  return withStoppedRequests({ ...told, outcome, furtherFigures }, scene, history, requests);
 }

@@ -83,6 +83,12 @@ const troubles: Readonly<Record<ServiceTrouble, Interference>> = {
   },
 };
 
+/** The outside service records the answer that it has given, which the caller may not have got. */
+const withheldAnswers: Readonly<Partial<Record<ServiceTrouble, string>>> = {
+  "lose-answer": "but that answer never arrived",
+  hold: "but Minos held that answer back",
+};
+
 const submitAnswers = { ok: "accepted", fail: "refused", info: "no definite answer" } as const;
 
 /** The history of another tool may name no nodes. */
@@ -146,6 +152,7 @@ function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly 
   const ofId = calls.filter(({ ids }) => ids.includes(Number(id)));
   return ofId.map((call) => {
     const { timeNs, caller, method, path, route, status = 0, trouble, idempotency_key: key } = call;
+    const answer = answerOfCall(call);
     const text = redacted(route ?? `${method} ${path === "" ? "/" : path}`);
     return {
       type: "call",
@@ -154,7 +161,7 @@ function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly 
       to: serviceLifeline,
       text,
       kind: text,
-      answer: answerOfCall(call),
+      answer: answer && trouble && withheldAnswers[trouble] ? `${answer}, ${withheldAnswers[trouble]}` : answer,
       hasFailed: status >= 400 || call.other_body === "forbidden",
       interference: trouble && troubles[trouble],
       idempotencyKey: key && redacted(key),

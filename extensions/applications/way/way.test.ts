@@ -374,3 +374,18 @@ describe("an id that no request has named", () => {
     expect(blameIfNamedBy("worker")).toBe("At 8.000 s, api went down.");
   });
 });
+
+test("a held call does not seem to have got its answer, and a second duplicate has a diagram too", () => {
+  const calls = [
+    call(2100, failedId, { trouble: "hold", status: 200 }),
+    call(5000, failedId, { status: 200 }),
+    call(9000, laterId),
+  ];
+  const { story } = decodeReport(sampleApplication(calls));
+
+  const answers = (story && waysOf(story))?.failed.steps
+    .filter(({ type }) => type === "call")
+    .map(({ answer }) => answer);
+  expect(answers).toEqual(["200, but Minos held that answer back", "200"]);
+  expect(story?.furtherFigures).toMatchObject([{ violation: 1, content: { failed: { id: String(laterId) } } }]);
+});

@@ -141,6 +141,6 @@ function shiftsOf(steps: InView["steps"]): ReadonlyMap<number, number> {
 }
 
 /** Everything that can be pointed at, in order of time. */
-export function itemsOf({ messages, requests, writes, marks }: InView): readonly Item[] {
+export function itemsOf({ messages, requests, writes, marks }: Shapes): readonly Item[] {
   return [...messages, ...requests, ...writes, ...marks].toSorted((a, b) => a.timeNs - b.timeNs);
 }

@@ -1,4 +1,8 @@
-// The two texts below the diagram of messages: its legend, and the same events as lines of text for screen readers.
+// The texts around the diagram of messages: what it lacks, its legend, and the same events as lines of text for screen readers.
+import type { Span } from "../../../reports/viewer/src/faults.js";
+import { seconds } from "../../../reports/viewer/src/format.js";
+import type { Run } from "../../../reports/viewer/src/run.js";
+import { Commands } from "../../../reports/viewer/src/sections/summary.js";
 import type { Diagram } from "../trace/diagram.js";
 import { traceText } from "../trace/text.js";
 import { stretchStyles } from "./styles.js";
@@ -27,9 +31,33 @@ export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly 
   return (
     <>
       <pre tabIndex={0}>{lines.join("\n")}</pre>
-      {lines.length === maxLines && (
-        <p class="muted">The first {maxLines} lines; minos replay FILE --trace prints all.</p>
-      )}
+      {lines.length === maxLines && <p class="muted">The first {maxLines} lines; minos trace prints all.</p>}
+    </>
+  );
+}
+
+/** Says so if the span in view reaches beyond the part of the trace that the page carries. */
+export function MissingEvents({
+  run,
+  diagram,
+  span,
+}: {
+  readonly run: Run;
+  readonly diagram: Diagram;
+  readonly span: Span;
+}) {
+  const firstNs = diagram.events[0]?.time_ns ?? 0;
+  const lastNs = diagram.events.at(-1)?.time_ns ?? 0;
+  if (diagram.leftOut === 0 || (span.fromNs >= firstNs && span.toNs <= lastNs)) return null;
+
+  const { traceCommand } = run.payload;
+  const command = `${traceCommand} --from=${Math.floor(span.fromNs / 1e6)}ms --to=${Math.ceil(span.toNs / 1e6)}ms`;
+  return (
+    <>
+      <p class="missing-events">
+        This page has only events from {seconds(firstNs)} to {seconds(lastNs)}.
+      </p>
+      {traceCommand !== undefined && <Commands commands={[{ label: "inspect", command }]} />}
     </>
   );
 }

@@ -1,26 +1,33 @@
 // The section "Messages": a space-time diagram of a simulated run or of Maelstrom programs. Beside it stands the causal
-// trace, the numbered sentences ("steps") that explain the violation. The diagram does not share the span of time of
-// the other charts, because microseconds matter here. The reader can limit it to the "cone" of an event, its possible
+// trace, the numbered sentences ("steps") that explain the violation. The diagram follows the span of time of the other
+// charts, but zooms by itself, because microseconds matter here. The reader can limit it to the "cone" of an event, its possible
 // causes or effects. The data passes through these stages:
 //
 //   events ─► shapes (`shapes.ts`) ─► those in a cone (`cone.ts`) ─► those in view (`in-view.ts`) ─► `picture.tsx`
 import { useMemo, useState } from "preact/hooks";
 import type { Finding } from "../trace/causal-trace.js";
 import type { Diagram } from "../trace/diagram.js";
+import { useChoice, useFlag, useList, useOption } from "../../../reports/viewer/src/choices.js";
 import { faultsDuring, type Span } from "../../../reports/viewer/src/faults.js";
 import { duration, plural } from "../../../reports/viewer/src/format.js";
 import { hasStatus, type Run } from "../../../reports/viewer/src/run.js";
 import { handleKey } from "../../../reports/viewer/src/navigate.js";
 import { TextAlternative, Button, Section, useWidth } from "../../../reports/viewer/src/components.js";
-import { clampSpan } from "../../../reports/viewer/src/view.js";
+import {
+  clampSpan,
+  timeChoice,
+  useChosenSpan,
+  type RunViewProperties,
+  type ViewModel,
+} from "../../../reports/viewer/src/view.js";
 import { messageAxis, sampled, captionHeight, type MessageAxis, type Stop } from "./axis.js";
-import { AsText, Legend } from "./legend-and-text.js";
+import { AsText, Legend, MissingEvents } from "./legend-and-text.js";
 import { coneOf, onNodes, withinCone, type ConeDirection } from "./cone.js";
 import { captionWidth, ConeButtons, EventDetails, StepList, TopicCheckboxes, type ConeFilter } from "./controls.js";
 import { useGestures } from "./gestures.js";
 import { inView, itemsOf, programTopics, topics, type InView, type Topic } from "./in-view.js";
 import { headHeight, Picture, type Lane } from "./picture.js";
-import { clientLane, shapesOf } from "./shapes.js";
+import { clientLane, shapesOf, type Item } from "./shapes.js";
 
 /** The room at the left for the labels of the time axis. */
 const gutterPx = 118;
@@ -37,14 +44,14 @@ const stepMarginNs = 1.5e6;
  */
 const targetStopCount = 26;
 
-export function Messages({ run, content: diagram }: { readonly run: Run; readonly content: Diagram }) {
+export function Messages({ run, viewModel, content: diagram }: RunViewProperties & { readonly content: Diagram }) {
   const subject = hasStatus(run) ? "what happened inside, in virtual time" : "what the nodes sent and logged";
   const omission = diagram.leftOut > 0 ? ` · ${plural(diagram.leftOut, "event")} further away are left out` : "";
   const about = subject + omission;
   return (
     <Section id="messages" title="Messages" about={about}>
       {diagram.causalTrace?.finding != null && <FindingText {...diagram.causalTrace.finding} />}
-      <InteractiveDiagram run={run} diagram={diagram} />
+      <InteractiveDiagram run={run} viewModel={viewModel} diagram={diagram} />
     </Section>
   );
 }
@@ -96,23 +103,50 @@ function spanControls(diagram: Diagram, { fromNs, toNs }: Span, axis: MessageAxi
   return { show, shift, zoom, pan, reset };
 }
 
-function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }) {
-  const [showsOtherGroups, setShowsOtherGroups] = useState(false);
-  // The filter that shows only the causes or the effects of one event, or null if it is off.
-  const [cone, setCone] = useState<ConeFilter | null>(null);
-  const [shownTopics, setShownTopics] = useState<ReadonlySet<Topic>>(new Set(["agreement", "disk", "log"]));
-  const [span, setSpan] = useState<Span>({ fromNs: diagram.fromNs, toNs: diagram.toNs });
-  // The `key` of the selected shape. It has nothing to do with the keys of the system under test.
-  const [selectedKey, setSelectedKey] = useState<string | null>(null);
-  // The selection follows the pointer until a click or a key pins it.
-  const [isPinned, setIsPinned] = useState(false);
+/** The span of the diagram: the one chosen here, or else that of the timeline, or else that of the numbered steps. */
+function useSpan(viewModel: ViewModel, diagram: Diagram): readonly [Span, (span: Span) => void] {
+  const ofTimeline = useChosenSpan(viewModel);
+  const [text, setText] = useChoice(timeChoice);
+  const [fromNs = 0, toNs = 0] = text.split("_").map((part) => Math.round(Number(part) * 1e9));
+  const choose = (span: Span): void => setText([span.fromNs, span.toNs].map((ns) => Math.round(ns) / 1e9).join("_"));
+  return [fromNs < toNs && Number.isFinite(toNs - fromNs) ? { fromNs, toNs } : (ofTimeline ?? diagram), choose];
+}
+
+/** The filter that shows only the causes or the effects of one event, or null if it is off. */
+function useCone(items: readonly Item[]) {
+  const [direction, setDirection] = useOption("only", ["all", "causes", "effects"]);
+  const [key, setKey] = useChoice("of");
+  const cone = useMemo((): ConeFilter | null => {
+    const item = items.find((candidate) => candidate.key === key);
+    if (direction === "all" || item === undefined) return null;
+    return { direction, origin: direction === "causes" ? item.ended : item.began, title: item.title };
+  }, [items, direction, key]);
+
+  const setCone = (chosen: ConeDirection | "all", originKey = ""): void => {
+    setDirection(chosen);
+    setKey(originKey);
+  };
+  return [cone, setCone] as const;
+}
+
+function InteractiveDiagram({ run, viewModel, diagram }: RunViewProperties & { readonly diagram: Diagram }) {
+  const allShapes = useMemo(() => shapesOf(diagram), [diagram]);
+  const [showsOtherGroups, setShowsOtherGroups] = useFlag("other-groups");
+  const [cone, setCone] = useCone(useMemo(() => itemsOf(allShapes), [allShapes]));
+  const [topicNames, setTopicNames] = useList("topics", ["agreement", "disk", "log"]);
+  const shownTopics = useMemo(() => new Set(topicNames as readonly Topic[]), [topicNames.join()]);
+  const [span, setSpan] = useSpan(viewModel, diagram);
+  // The selection follows the pointer until a click or a key pins it. A `key` here names a shape, and has nothing to do
+  // with the keys of the system under test.
+  const [pinnedKey, pin] = useChoice("event");
+  const [pointedKey, setPointedKey] = useState<string | null>(null);
+  const selectedKey = pinnedKey === "" ? pointedKey : pinnedKey;
   // The number of the step whose sentence the reader points at.
   const [activeStep, setActiveStep] = useState<number | null>(null);
   const [holder, width] = useWidth();
   const { fromNs, toNs } = span;
 
   // Choose the shapes to draw.
-  const allShapes = useMemo(() => shapesOf(diagram), [diagram]);
   const involvedNodes = useMemo(() => nodesOfCausalTrace(run, diagram), [run, diagram]);
   const nodes = showsOtherGroups || involvedNodes === null ? diagram.nodes : involvedNodes;
   const shapes = useMemo(() => {
@@ -137,10 +171,6 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
     [view, isNarrow, fromNs, toNs],
   );
 
-  const pin = (key: string): void => {
-    setSelectedKey(key);
-    setIsPinned(true);
-  };
   const selectNeighbour = (offset: 1 | -1): void => {
     const index = items.findIndex(({ key }) => key === selectedKey);
     const firstItem = offset === 1 ? items[0] : items.at(-1);
@@ -148,14 +178,15 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
     if (next !== undefined) pin(next.key);
   };
   const clearSelection = (): void => {
-    setSelectedKey(null);
-    setIsPinned(false);
-    setCone(null);
+    setPointedKey(null);
+    pin("");
+    setCone("all");
   };
   const toggleCone = (direction: ConeDirection): void => {
     if (selectedItem === null) return;
-    const origin = direction === "causes" ? selectedItem.ended : selectedItem.began;
-    setCone(cone?.direction === direction ? null : { direction, origin, title: selectedItem.title });
+    pin(selectedItem.key);
+    if (cone?.direction === direction) setCone("all");
+    else setCone(direction, selectedItem.key);
   };
 
   const { show, shift, zoom, pan, reset } = spanControls(diagram, span, axis, setSpan);
@@ -195,7 +226,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
           <TopicCheckboxes
             choices={hasStatus(run) ? topics : programTopics}
             shown={shownTopics}
-            onChange={setShownTopics}
+            onChange={(shown) => setTopicNames([...shown])}
           />
           {involvedNodes !== null && (
             <label>
@@ -209,6 +240,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
           )}
         </fieldset>
       </div>
+      <MissingEvents run={run} diagram={diagram} span={span} />
       <div
         class={isNarrow ? "space-time narrow" : "space-time"}
         ref={holder}
@@ -216,6 +248,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
         role="group"
         aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the numbered steps; the causal trace is listed beside it.`}
         onKeyDown={onKeyDown}
+        onPointerLeave={() => setPointedKey(null)}
       >
         {width > 0 && (
           <Picture
@@ -227,9 +260,7 @@ function InteractiveDiagram({ run, diagram }: { readonly run: Run; readonly diag
             faults={faults}
             selected={selectedKey}
             active={activeStep}
-            select={(key) => {
-              if (!isPinned) setSelectedKey(key);
-            }}
+            select={setPointedKey}
             pin={pin}
           />
         )}

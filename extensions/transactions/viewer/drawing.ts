@@ -4,7 +4,7 @@
 import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../reports/picture/shapes.js";
 import { duration, letter, seconds } from "../../../reports/viewer/src/format.js";
 import type { NamedOperation } from "../../../reports/viewer/src/run.js";
-import { linePx, paddingPx, proseStyle, stepStyle } from "./layout.js";
+import { linePx, nameOfTransaction, paddingPx, proseStyle, stepStyle } from "./layout.js";
 import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
 import type { Dependency, ShownTransaction } from "../counterexample.js";
 
@@ -66,7 +66,7 @@ function drawBoxHeader(
   return [
     textShape(x + 38, y + 20, fitted(who, width - 56 - textWidth(outcome, proseStyle), { size: 14 }), "text", bold),
     textShape(x + width - paddingPx, y + 20, outcome, ink, { ...small, ...atEnd, ...(ink === "muted" ? {} : bold) }),
-    textShape(x + 38, y + 37, fitted(`transaction ${transaction.index}${when}`, width - 42, { size: 11 }), "muted", {
+    textShape(x + 38, y + 37, fitted(`${nameOfTransaction(transaction)}${when}`, width - 42, { size: 11 }), "muted", {
       "font-size": 11,
     }),
   ];

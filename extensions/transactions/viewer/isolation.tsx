@@ -1,15 +1,16 @@
 // The parts of the report about transactions: the picture of an anomaly, which is a cycle of dependencies, and the
 // section "Isolation", which says which isolation levels the history satisfies.
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { isolationOf } from "../../../reports/verdict-labels.js";
-import { jumpToTimeline, showOperation, showViolation } from "../../../reports/viewer/src/show-in-timeline.js";
+import { showOperation, showViolation } from "../../../reports/viewer/src/show-in-timeline.js";
 import { plural } from "../../../reports/viewer/src/format.js";
 import { operationOf, type Run } from "../../../reports/viewer/src/run.js";
 import { Table } from "../../../reports/viewer/src/table.js";
 import { elementOf, Section, State, useWidth } from "../../../reports/viewer/src/components.js";
+import { Disclosure, useFlag } from "../../../reports/viewer/src/choices.js";
 import type { RunViewProperties } from "../../../reports/viewer/src/view.js";
 import { drawCycle } from "./drawing.js";
-import { initialBoxCount, conclusionOf, layOutCycle } from "./layout.js";
+import { initialBoxCount, conclusionOf, layOutCycle, nameOfTransaction } from "./layout.js";
 import { levelSets } from "./levels.js";
 import { counterexampleOf, type Counterexample } from "../counterexample.js";
 import { levelMeanings, levelName } from "../../../reports/viewer/src/level-meanings.js";
@@ -24,7 +25,8 @@ interface Properties extends RunViewProperties {
 /** The drawing of a cycle, with a transparent button over each box. */
 function CyclePicture({ run, viewModel, example }: Properties) {
   const [holder, availableWidth] = useWidth();
-  const [maxBoxes, setMaxBoxes] = useState(initialBoxCount);
+  const [showsAll, setShowsAll] = useFlag("whole-cycle");
+  const maxBoxes = showsAll ? example.transactions.length : initialBoxCount;
   const width = Math.max(availableWidth, 280);
   const layout = useMemo(() => layOutCycle(example, width, maxBoxes), [example, width, maxBoxes]);
 
@@ -34,7 +36,7 @@ function CyclePicture({ run, viewModel, example }: Properties) {
     const index = run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example);
     showViolation(run, viewModel, index);
     showOperation(viewModel, run, operation);
-    jumpToTimeline();
+    viewModel.jumpTo("timeline");
   };
 
   return (
@@ -48,9 +50,9 @@ function CyclePicture({ run, viewModel, example }: Properties) {
           type="button"
           style={{ left: `${x}px`, top: `${y}px`, width: `${boxWidth}px`, height: `${height}px` }}
           title={
-            transaction === null ? "Show all transactions" : `Show transaction ${transaction.index} in the timeline`
+            transaction === null ? "Show all transactions" : `Show ${nameOfTransaction(transaction)} in the timeline`
           }
-          onClick={() => (transaction === null ? setMaxBoxes(example.transactions.length) : show(transaction.index))}
+          onClick={() => (transaction === null ? setShowsAll(true) : show(transaction.index))}
         />
       ))}
     </div>
@@ -141,14 +143,21 @@ export function Isolation({ run, viewModel }: RunViewProperties) {
       {allowed
         .flatMap((violation) => counterexampleOf(violation) ?? [])
         .map((example, index) => (
-          <details key={example.class} class="violation allowed" open={index === 0}>
-            <summary>
-              <h3>
-                Why other levels fail: {example.name} <span class="muted">· class {example.class}</span>
-              </h3>
-            </summary>
+          <Disclosure
+            name={`anomaly-${index + 1}`}
+            key={example.class}
+            class="violation allowed"
+            startsOpen={index === 0}
+            summary={
+              <>
+                <h3>
+                  Why other levels fail: {example.name} <span class="muted">· class {example.class}</span>
+                </h3>
+              </>
+            }
+          >
             <Anomaly run={run} viewModel={viewModel} example={example} />
-          </details>
+          </Disclosure>
         ))}
     </Section>
   );

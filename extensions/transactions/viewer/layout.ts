@@ -8,11 +8,11 @@
 //
 // The kinds of dependency are Adya's: `wr` (a read saw a write), `ww` (a write replaced another), and `rw` (a read
 // missed a later write). `process` and `realtime` order whole transactions.
-import { asWritten } from "../../../history/canonical.js";
+import { asWritten, isSameJson } from "../../../history/canonical.js";
 import type { JsonValue, MicroOperation } from "../../../history/index.js";
 import { textWidth, wrapped } from "../../../reports/picture/shapes.js";
 import { letter, plural } from "../../../reports/viewer/src/format.js";
-import { stepText, valueText } from "../../../reports/viewer/src/steps.js";
+import { formatterOf } from "../../../reports/viewer/src/steps.js";
 import type { Counterexample, Dependency, ShownTransaction } from "../counterexample.js";
 
 /** The height of a line of text. */
@@ -83,20 +83,23 @@ function paragraph(text: string, placement: Placement): Paragraph {
   return { ...placement, lines, height: lines.length * linePx };
 }
 
+/** Names a transaction by its place in its file, or else by its number in the run's history. */
+export const nameOfTransaction = ({ index, place }: ShownTransaction): string => place ?? `transaction ${index}`;
+
 /** The label of an arrow: a sentence that says why one transaction comes before another, and room for a heading. */
 function reasonOf(
   { transactions }: Counterexample,
   { from, kind, reason }: Dependency,
   placement: Placement,
 ): Paragraph {
-  const { process, index } = transactions[from] ?? {};
+  const { process, index, place } = transactions[from] ?? {};
   // An `rw` or `ww` dependency follows from the values that were read, so it may put a transaction first that ran later
   // by the clock. To avoid confusing the reader, their sentences begin with what the order is based on.
   const subjects = {
     rw: `Judging by the result, client ${process}`,
     ww: `In the key's order, client ${process}`,
     wr: `Client ${process}`,
-    process: `Transaction ${index}`,
+    process: place === undefined ? `Transaction ${index}` : `The transaction at ${place}`,
     realtime: `Client ${process}'s transaction`,
   };
   const text = paragraph(`${subjects[kind]} ${reason}.`, placement);
@@ -108,6 +111,7 @@ function annotateStep(
   { transactions, edges }: Counterexample,
   position: number,
   step: number,
+  valueText: (value: JsonValue) => string,
 ): Pick<StepRow, "note" | "edge"> {
   const leaving = edges.find(({ from, fromStep }) => from === position && fromStep === step);
   const arriving = edges.find(({ to, toStep }) => to === position && toStep === step);
@@ -126,7 +130,7 @@ function annotateStep(
   // or without the second.
   const [action, key, answer] = transactions[position]?.steps[step] ?? [];
   const elements = action === "r" && Array.isArray(answer) ? answer.map(valueText) : [];
-  for (const edge of edges.filter((dependency) => dependency.kind === "ww" && dependency.key === key)) {
+  for (const edge of edges.filter((dependency) => dependency.kind === "ww" && isSameJson(dependency.key, key))) {
     const first = writtenValueText(edge.from, edge.fromStep);
     const second = writtenValueText(edge.to, edge.toStep);
     if (elements.find((element) => element === first || element === second) === first)
@@ -135,7 +139,9 @@ function annotateStep(
 
   // No arrow concerns this step. If it is a read, the note names the transaction that wrote its value.
   const writer = transactions.findIndex(({ steps }) =>
-    steps.some(([stepAction, stepKey, value]) => stepAction === "w" && stepKey === key && value === answer),
+    steps.some(
+      ([stepAction, stepKey, value]) => stepAction === "w" && isSameJson(stepKey, key) && isSameJson(value, answer),
+    ),
   );
   return { note: action === "r" && writer >= 0 ? `written by ${letter(writer)}` : "", edge: null };
 }
@@ -150,17 +156,29 @@ function elementsToKeep(example: Counterexample, [, key, list]: MicroOperation):
     return list.filter((element) => example.message.includes(` ${asWritten(element)} `));
   return example.transactions
     .flatMap(({ steps }) => steps)
-    .filter(([action, stepKey]) => action !== "r" && valueText(stepKey) === valueText(key))
+    .filter(([action, stepKey]) => action !== "r" && isSameJson(stepKey, key))
     .map(([, , value]) => value);
+}
+
+/** Puts spaces into the words that are longer than a line, so that they are wrapped and not cut. */
+function breakable(text: string, widthPx: number): string {
+  const lettersPerLine = Math.max(8, Math.floor(widthPx / textWidth("m", stepStyle)) - 1);
+  return text.replaceAll(new RegExp(`\\S{${lettersPerLine}}(?=\\S)`, "gu"), "$& ");
 }
 
 function boxOf(example: Counterexample, transaction: ShownTransaction, placement: Placement): Box {
   const textWidthPx = placement.width - 2 * paddingPx;
+  const { stepText, valueText } = formatterOf(example.transactions.flatMap(({ steps }) => steps));
   let y = placement.y + headPx;
   const rows = transaction.steps.map((step, index): StepRow => {
     const kept = elementsToKeep(example, step);
-    const annotation = annotateStep(example, example.transactions.indexOf(transaction), index);
-    const lines = wrapped(stepText(step, transaction.outcome === "ok", kept), textWidthPx, stepStyle, 6);
+    const annotation = annotateStep(example, example.transactions.indexOf(transaction), index, valueText);
+    const lines = wrapped(
+      breakable(stepText(step, transaction.outcome === "ok", kept), textWidthPx),
+      textWidthPx,
+      stepStyle,
+      8,
+    );
     const isNoteBelow =
       annotation.note !== "" && textWidth(`${lines.at(-1)} ${annotation.note}`, stepStyle) > textWidthPx;
     const row = { ...placement, ...annotation, y, lines, height: (lines.length + Number(isNoteBelow)) * linePx + 8 };

@@ -11,7 +11,7 @@ import { search } from "../../../reports/viewer/src/search.js";
 import { historyFile } from "../../../reports/viewer/src/timeline/history-file.js";
 import { operationsInView } from "../../../reports/viewer/src/timeline/rows.js";
 import { conclusionOf, layOutCycle, stepStyle, type Area } from "./layout.js";
-import { stepText } from "../../../reports/viewer/src/steps.js";
+import { formatterOf } from "../../../reports/viewer/src/steps.js";
 import { counterexampleOf, type Counterexample } from "../counterexample.js";
 
 const loaded = (example: Counterexample) => decodeRun(unpackSections(encodePayload(sampleTransactions(example))));
@@ -100,8 +100,28 @@ test("a long list keeps a value that no transaction appended", () => {
   expect(boxes[0]?.rows[0]?.lines).toEqual(["read x = [99, …, 4, 5]"]);
 });
 
+test.each([280, 900])("at a width of %i, long keys and values that differ only in their middle stay apart", (width) => {
+  const long = (digit: number): string => `${"account:".repeat(5)}100${digit}${":available".repeat(5)}`;
+  const example = withSteps(
+    [1, 2].map((digit) => ["r", `account:100${digit}:available_balance`, []]),
+    [1, 2].map((digit) => ["append", "x", long(digit)]),
+    [["r", "x", [long(2), long(1)]]],
+  );
+
+  const texts = layOutCycle(example, width, 8).boxes.flatMap(({ rows }) => rows.map(({ lines }) => lines.join("")));
+  expect(texts.map((text) => text.match(/100\d/g)?.join())).toEqual(["1001", "1002", "1001", "1002", "1002,1001"]);
+});
+
+test("the summary says that the anomalies are examples of those in the history", () => {
+  expect(loaded(ring(2)).payload.summary.violations).toEqual({
+    listed: 1,
+    partial: true,
+    notes: [expect.stringContaining("The history may have more.")],
+  });
+});
+
 test("a read without an answer shows no value", () => {
-  expect([false, true].map((isAnswered) => stepText(["r", 5, null], isAnswered))).toEqual([
+  expect([false, true].map((isAnswered) => formatterOf([]).stepText(["r", 5, null], isAnswered))).toEqual([
     "read key 5",
     "read key 5 = null",
   ]);

@@ -5,6 +5,7 @@ import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { painted, type Shape } from "../../picture/shapes.js";
 import { verdictNames } from "../../verdict-labels.js";
+import { ChoiceScope, Disclosure } from "./choices.js";
 
 type TitledProperties = RenderableProps<{ id?: string; title: string }>;
 
@@ -16,7 +17,7 @@ export function Section({ id, title, about, children }: TitledProperties & { id:
         <h2 id={`${id}-title`}>{title}</h2>
         {about !== undefined && <p class="muted">{about}</p>}
       </div>
-      {children}
+      <ChoiceScope name={id}>{children}</ChoiceScope>
     </section>
   );
 }
@@ -30,12 +31,10 @@ export const PlainButton = (properties: ButtonProperties) => <Button class="plai
 
 /** A collapsed text alternative to a picture. Its content may be expensive, and is rendered only while it is open. */
 export function TextAlternative({ title, id, children }: TitledProperties) {
-  const [open, setOpen] = useState(false);
   return (
-    <details class="alternative" id={id} onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>{title}</summary>
-      {open && children}
-    </details>
+    <Disclosure name={id ?? "text"} id={id} class="alternative" summary={title} isLazy>
+      {children}
+    </Disclosure>
   );
 }
 

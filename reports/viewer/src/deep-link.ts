@@ -1,8 +1,10 @@
-// Keeps the view (the reader's zoom, filters and selection; see `view.ts`) in the URL so that it can be shared:
-// `#timeline?from=1.25&to=1.5&lanes=key&op=17`. The part before the question mark names the section. Times are seconds
-// of the run.
+// Keeps the whole view (`view.ts`) in the address, so that a reload, Back and another browser show the same:
+// `#logs?from=1.25&to=1.5&op=17&logs.level=error`. The part before the question mark is the place (`place.ts`), times are
+// seconds of the run, and a name with a dot is a choice of a section (`choices.tsx`). A jump to another place makes a new
+// entry in the browser's history, and any other change replaces the current one.
+import { goToPlace, topPlace } from "./place.js";
 import type { Run } from "./run.js";
-import { debounced, laneKindsOf, defaultChoices, type View, type ViewModel } from "./view.js";
+import { clampSpan, debounced, initialView, laneKindsOf, wholeRunSpan, type View, type ViewModel } from "./view.js";
 
 const nsPerSecond = 1e9;
 /**
@@ -10,12 +12,11 @@ const nsPerSecond = 1e9;
  * change its URL.
  */
 const writeDelayMs = 300;
-const maxQueryLength = 500;
 
 /** The fields of the view that a link carries. */
-type LinkedView = Pick<View, "fromNs" | "toNs" | "lanes" | "key" | "query" | "violation" | "pinned">;
+type LinkedView = Pick<View, "fromNs" | "toNs" | "lanes" | "key" | "query" | "violation" | "pinned" | "choices">;
 
-const seconds = (ns: number): string => String(Math.round(ns / 1000) / 1e6);
+const seconds = (ns: number): string => String(Math.round(ns) / nsPerSecond);
 
 /** The parameters of the link to a view. They are empty for the view that the page opens with. */
 export function linkOf(view: LinkedView, run: Run, showsWholeRun: boolean): string {
@@ -26,9 +27,11 @@ export function linkOf(view: LinkedView, run: Run, showsWholeRun: boolean): stri
   }
   if (view.lanes !== "process") params.set("lanes", view.lanes);
   if (view.key !== null) params.set("key", run.operations.keys[view.key] ?? "");
-  if (view.query !== "") params.set("find", view.query.slice(0, maxQueryLength));
+  if (view.query !== "") params.set("find", view.query);
   if (view.violation !== 0) params.set("violation", String(view.violation + 1));
   if (view.pinned !== null) params.set("op", String(view.pinned));
+  for (const [name, text] of Object.entries(view.choices).toSorted(([a], [b]) => a.localeCompare(b)))
+    params.set(name, text);
   return params.toString();
 }
 
@@ -46,48 +49,60 @@ export function viewOfLink(text: string, run: Run): Partial<LinkedView> {
   // A link counts violations from 1, and the view counts them from 0.
   const violation = parseIntegerBelow(params.get("violation"), run.payload.verdict.violations.length + 1);
   const pinned = parseIntegerBelow(params.get("op"), run.operations.count);
+  const choices = [...params].filter(([name]) => name.includes("."));
 
   return {
-    ...(from < to ? { fromNs: from * nsPerSecond, toNs: to * nsPerSecond } : {}),
+    ...(from < to && Number.isFinite(to - from)
+      ? { fromNs: Math.round(from * nsPerSecond), toNs: Math.round(to * nsPerSecond) }
+      : {}),
     ...(lanes === undefined ? {} : { lanes }),
     ...(key === -1 ? {} : { key }),
-    ...(params.has("find") ? { query: (params.get("find") ?? "").slice(0, maxQueryLength) } : {}),
+    ...(params.has("find") ? { query: params.get("find") ?? "" } : {}),
     ...(violation === null || violation === 0 ? {} : { violation: violation - 1 }),
     ...(pinned === null ? {} : { pinned }),
+    ...(choices.length === 0 ? {} : { choices: Object.fromEntries(choices) }),
   };
 }
 
-/** Applies the URL to the view and keeps both in sync. */
+/** The view that the address names. */
+export function viewOfAddress(run: Run): Omit<View, "hoverNs"> {
+  const [place = "", params = ""] = location.hash.slice(1).split("?", 2);
+  const whole = wholeRunSpan(run.endNs);
+  const { fromNs = whole.fromNs, toNs = whole.toNs, ...rest } = viewOfLink(params, run);
+  return { ...initialView, ...rest, ...clampSpan(whole, fromNs, toNs), place: place || topPlace };
+}
+
+/** Keeps the address and the view in step. Call this once, after the page has been rendered. */
 export function followAddress(run: Run, viewModel: ViewModel): void {
-  // The parameters that were last read from the URL or written to it.
-  let currentParams = "";
-  const applyAddress = (): void => {
-    const [section = "", params] = location.hash.slice(1).split("?", 2);
-    if (params === currentParams) return;
-    if (params === undefined) {
-      // A link to a section, such as `#faults`, has no parameters. The view stays, and is written back into the URL.
-      if (currentParams !== "") history.replaceState(null, "", `#${section}?${currentParams}`);
-      return;
-    }
-
-    const { fromNs, toNs, ...rest } = viewOfLink(params, run);
-    viewModel.set({ ...defaultChoices, ...rest });
-    if (fromNs === undefined || toNs === undefined) viewModel.showAll();
-    else viewModel.show(fromNs, toNs);
-    currentParams = params;
-    document.getElementById(decodeURIComponent(section))?.scrollIntoView();
-  };
-
-  const updateAddress = (): void => {
+  const addressOfView = (): string => {
     const params = linkOf(viewModel.view, run, viewModel.showsWholeRun);
-    if (params === currentParams) return;
-    currentParams = params;
-    const [section = ""] = location.hash.slice(1).split("?", 1);
-    const hash = params === "" ? `#${section}` : `#${section || "timeline"}?${params}`;
-    history.replaceState(null, "", hash);
+    return `#${viewModel.view.place}${params === "" ? "" : "?"}${params}`;
+  };
+  const write = (): void => {
+    if (addressOfView() !== (location.hash || `#${topPlace}`)) history.replaceState(null, "", addressOfView());
   };
 
-  applyAddress();
-  viewModel.listen(debounced(updateAddress, writeDelayMs));
-  addEventListener("hashchange", applyAddress);
+  history.scrollRestoration = "manual";
+  if (viewModel.view.place !== topPlace) goToPlace(viewModel.view.place);
+  viewModel.listen(debounced(write, writeDelayMs));
+
+  // A click may jump away, and the entry to which Back returns must hold the view from before that click.
+  addEventListener("click", write, { capture: true });
+  addEventListener("pagehide", write);
+  viewModel.jumpTo = (place) => {
+    viewModel.set({ place });
+    history.pushState(null, "", addressOfView());
+    goToPlace(place);
+  };
+  addEventListener("click", (event) => {
+    const href = event.target instanceof Element ? event.target.closest("a[href^='#']")?.getAttribute("href") : null;
+    if (href == null || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    viewModel.jumpTo(href.slice(1));
+  });
+  addEventListener("popstate", () => {
+    viewModel.set(viewOfAddress(run));
+    // The parts that the address unfolds must be there first.
+    requestAnimationFrame(() => goToPlace(viewModel.view.place));
+  });
 }

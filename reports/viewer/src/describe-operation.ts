@@ -5,6 +5,7 @@ import { fieldOf } from "../../../history/field-of.js";
 import type { JsonValue } from "../../../history/index.js";
 import { transactionFunction } from "../../../history/micro-operation.js";
 import { outcomeOk, outcomes } from "../../encoding/columns.js";
+import { asInFile } from "./format.js";
 import { abridgedOutput } from "./long-lists.js";
 import { operationOf, type Run } from "./run.js";
 import { transactionText } from "./steps.js";
@@ -78,7 +79,13 @@ export function describeOperation(run: Run, row: number): Description {
   const { operations } = run;
   const asked =
     name === transactionFunction ? transactionText(operations, row) : describeRequest(name, operations.input(row));
-  return { asked, ...describeAnswer(run, row, name) };
+  const answer = describeAnswer(run, row, name);
+  return {
+    ...answer,
+    asked: asInFile(asked),
+    answered: asInFile(answer.answered),
+    refusal: answer.refusal && asInFile(answer.refusal),
+  };
 }
 
 /** An operation in one line, such as `put 17`, `get = 15` or `cas 3 → 5: mismatch, saw 4`. */

@@ -87,3 +87,10 @@ export function timeTicks(fromNs: number, toNs: number, wanted: number): readonl
 export function letter(position: number): string {
   return (position < 26 ? "" : letter(Math.floor(position / 26) - 1)) + String.fromCharCode(65 + (position % 26));
 }
+
+/** Matches an EDN value that JSON lacks, such as a keyword, in the form in which the readers store it. */
+const ednValue = /\{"edn":("(?:[^"\\]|\\["\\])+")\}/g;
+
+/** JSON text of the payload, with each EDN value as its file has it: `:x` in place of `{"edn":":x"}`. */
+export const asInFile = (json: string): string =>
+  json.replaceAll(ednValue, (_, text: string) => JSON.parse(text) as string);

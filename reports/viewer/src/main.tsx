@@ -12,7 +12,9 @@ import "./style/why.css";
 import "./style/timeline.css";
 import "./style/logs.css";
 import "./style/media.css";
-import { followAddress } from "./deep-link.js";
+import { ChoiceContext } from "./choices.js";
+import { followAddress, viewOfAddress } from "./deep-link.js";
+import { watchPlace } from "./place.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { dataElements, isRecorded, pageClock } from "../../payload.js";
 import type { Story } from "../../story/story.js";
@@ -20,7 +22,7 @@ import { isolationOf, verdictNames, verdictTitles } from "../../verdict-labels.j
 import { hasStatus, decodeRun, isVirtual, type Run } from "./run.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
-import { Logs } from "./logs/logs.js";
+import { Logs, TraceInPlaceOfLogs } from "./logs/logs.js";
 import { Nodes } from "./nodes/nodes.js";
 import { Performance } from "./performance/performance.js";
 import { Faults } from "./sections/faults.js";
@@ -83,7 +85,7 @@ function sectionsOf(run: Run): readonly PageSection[] {
   if (hasViolation) add("why", "Why", Why);
   for (const panel of panels) if (panel.explains) add(panel.id, panel.title, componentOf(panel));
   add("timeline", "Timeline", Timeline);
-  if (wasRunByMinos && !isVirtual(run)) add("logs", "Logs", Logs);
+  if (wasRunByMinos) add("logs", "Logs", isVirtual(run) ? TraceInPlaceOfLogs : Logs);
   if (wasRunByMinos) add("nodes", "Nodes", Nodes);
 
   // Without a violation, the first screen has the summary.
@@ -115,6 +117,7 @@ function Page({ run, story, viewModel }: SectionProperties) {
   useEffect(() => {
     addEventListener("keydown", focusSearch);
     followAddress(run, viewModel);
+    watchPlace(viewModel);
     requestAnimationFrame(() => {
       document.documentElement.dataset["ready"] = "true";
       window.minos = {
@@ -132,7 +135,7 @@ function Page({ run, story, viewModel }: SectionProperties) {
 
   return (
     <div id="top">
-      <a class="skip" href="#timeline-lanes">
+      <a class="skip" href="#timeline">
         Skip to the timeline
       </a>
       <FirstScreen run={run} story={story} viewModel={viewModel} />
@@ -171,6 +174,13 @@ if (app !== null) {
     watchPalette();
     watchPageScroll();
     watchScrollers(app);
-    render(<Page run={run} story={story} viewModel={new ViewModel(run.endNs)} />, app);
+    const viewModel = new ViewModel(run.endNs);
+    viewModel.set(viewOfAddress(run));
+    render(
+      <ChoiceContext.Provider value={{ viewModel, scope: "top" }}>
+        <Page run={run} story={story} viewModel={viewModel} />
+      </ChoiceContext.Provider>,
+      app,
+    );
   }, showUnreadable);
 }

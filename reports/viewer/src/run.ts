@@ -8,7 +8,7 @@ import { operationsByKey, readLinearization } from "../../encoding/linearization
 import { pageClock, payloadVersion, type Payload } from "../../payload.js";
 import type { KeyResult, Verdict, Violation } from "../../../checker/index.js";
 import { faultSpans, type FaultSpan } from "./faults.js";
-import { letter, setPageClock } from "./format.js";
+import { asInFile, letter, setPageClock } from "./format.js";
 import { withStepKeys } from "./steps.js";
 
 /** One row of the table of keys: a key's result, and the name of the checker that gave it. */
@@ -99,7 +99,7 @@ export function badgeOf({ operations, payload }: Run, number: number): string {
 /** One row of the columns, with names in place of indices. */
 export interface NamedOperation {
   readonly function: string;
-  /** JSON text. Commas separate the keys of a transaction. */
+  /** The key as it is shown. Commas separate the keys of a transaction. */
   readonly key: string;
   readonly node: string | null;
   readonly process: number;
@@ -114,7 +114,7 @@ export function operationOf({ operations }: Run, row: number): NamedOperation {
   const endNs = operations.endNs[row] ?? Number.NaN;
   return {
     function: operations.functions[operations.function[row] ?? 0] ?? "?",
-    key: [...new Set(keysOf(operations, row))].map((key) => operations.keys[key]).join(", "),
+    key: [...new Set(keysOf(operations, row))].map((key) => asInFile(operations.keys[key] ?? "")).join(", "),
     node: operations.nodes[operations.node[row] ?? -1] ?? null,
     process: operations.process[row] ?? 0,
     callNs: operations.callNs[row] ?? 0,

@@ -1,7 +1,9 @@
 // The search box of the timeline. A query is a list of terms, and an operation must match all of them. A term may name
-// a field, as in `key:k3`, `process:17`, `node:n2`, `outcome:info` or `value:17`. A bare term, such as `get` or `17`,
+// a field, as in `key:k3`, `process:17`, `node:n2`, `outcome:info` or `error:timeout`. A bare term, such as `get` or `17`,
 // matches a function, an outcome, a key, or a part of a value or an error.
 import { keysOf, outcomes } from "../../encoding/columns.js";
+import { byName } from "../../order.js";
+import { asInFile } from "./format.js";
 import type { Run } from "./run.js";
 import { plainKey } from "./timeline/rows.js";
 
@@ -36,41 +38,97 @@ function byKey({ operations }: Run, fits: (key: string) => boolean): RowPredicat
   return (row) => keysOf(operations, row).some((key) => fitting[key] === true);
 }
 
+/** The operations that a field finds, or the values that it can have if `value` is none of them. */
+type Field = (run: Run, value: string) => RowPredicate | { readonly known: readonly string[] };
+
+const ofNames = (names: readonly string[], column: { readonly [row: number]: number }, value: string) =>
+  names.includes(value) ? byDictionary(names, column, (name) => name === value) : { known: names };
+
+function byValue({ operations }: Run, value: string): RowPredicate {
+  const matches = textMatcher(value);
+  return (row) => [operations.input(row), operations.output(row)].some((json) => matches(json && asInFile(json)));
+}
+
+function byError({ operations }: Run, value: string): RowPredicate {
+  const matches = textMatcher(value);
+  return (row) => matches(operations.error(row));
+}
+
+/** The words that the page itself uses for the outcomes. */
+const outcomeSynonyms = new Map([
+  ["failed", "fail"],
+  ["indeterminate", "info"],
+]);
+
+const fields = new Map<string, Field>([
+  [
+    "key",
+    (run, value) => {
+      const fits = (key: string): boolean => plainKey(key) === value || key === value;
+      return run.operations.keys.some(fits) ? byKey(run, fits) : { known: run.operations.keys.map(plainKey) };
+    },
+  ],
+  ["node", ({ operations }, value) => ofNames(operations.nodes, operations.node, value)],
+  ["function", ({ operations }, value) => ofNames(operations.functions, operations.function, value)],
+  ["outcome", ({ operations }, value) => ofNames(outcomes, operations.outcome, outcomeSynonyms.get(value) ?? value)],
+  [
+    "process",
+    ({ operations }, value) =>
+      (row) =>
+        String(operations.process[row]) === value,
+  ],
+  [
+    "thread",
+    ({ operations }, value) =>
+      (row) =>
+        String(operations.thread[row]) === value,
+  ],
+  ["op", (_, value) => (row) => String(row) === value],
+  ["value", byValue],
+  ["error", byError],
+]);
+
+/** A space may follow the colon of a field. */
+const termsOf = (query: string): readonly string[] =>
+  query
+    .replaceAll(/(?<=^|\s)(\w+):\s+(?=\S)/g, (whole, name: string) => (fields.has(name) ? `${name}:` : whole))
+    .match(/\S+/g) ?? [];
+
+/** Splits `key:k3` into `key` and `k3`. Both are empty for a bare term. */
+function partsOf(term: string): readonly [name: string, value: string] {
+  const [, name = "", value = ""] = /^(\w+):(.*)$/.exec(term) ?? [];
+  return [name, value];
+}
+
 function predicateOf(run: Run, term: string): RowPredicate {
-  const { operations } = run;
-  // Splits `key:k3` into the field `key` and the rest `k3`. Both are empty for a bare term.
-  const [, field = "", rest = ""] = /^(\w+):(.*)$/.exec(term) ?? [];
-  const matchesValue = textMatcher(rest === "" ? term : rest);
-  const inValue: RowPredicate = (row) => matchesValue(operations.input(row)) || matchesValue(operations.output(row));
-  switch (field) {
-    case "key":
-      return byKey(run, (key) => plainKey(key) === rest || key === rest);
-    case "process":
-      return (row) => String(operations.process[row]) === rest;
-    case "thread":
-      return (row) => String(operations.thread[row]) === rest;
-    case "node":
-      return byDictionary(operations.nodes, operations.node, (node) => node === rest);
-    case "outcome":
-      return byDictionary(outcomes, operations.outcome, (outcome) => outcome === rest);
-    case "function":
-      return byDictionary(operations.functions, operations.function, (name) => name === rest);
-    case "value":
-      return inValue;
-    default: {
-      const isFunction = byDictionary(operations.functions, operations.function, (word) => word === term);
-      const isOutcome = byDictionary(outcomes, operations.outcome, (word) => word === term);
-      const isKey = byKey(run, (word) => plainKey(word) === term);
-      const matchesText = textMatcher(term);
-      return (row) =>
-        isFunction(row) ||
-        isOutcome(row) ||
-        isKey(row) ||
-        matchesText(operations.input(row)) ||
-        matchesText(operations.output(row)) ||
-        matchesText(operations.error(row));
+  const [name, value] = partsOf(term);
+  const ofField = fields.get(name)?.(run, value);
+  if (ofField !== undefined) return typeof ofField === "function" ? ofField : () => false;
+
+  // A key or a value may have a colon too, as in `account:7`.
+  const candidates = ["function", "outcome", "key", "value", "error"].map((field) => fields.get(field)?.(run, term));
+  const predicates = candidates.filter((candidate) => typeof candidate === "function");
+  return (row) => predicates.some((matches) => matches(row));
+}
+
+const maxNamedValues = 8;
+
+/** Says why a query has found nothing, if one of its terms names no field or no value of this run. */
+export function whyNothingFound(run: Run, query: string): string | null {
+  for (const term of termsOf(query)) {
+    const [name, value] = partsOf(term);
+    const ofField = fields.get(name)?.(run, value);
+    if (typeof ofField === "object") {
+      const named = ofField.known.toSorted(byName).slice(0, maxNamedValues).join(", ");
+      const more = ofField.known.length > maxNamedValues ? ", …" : "";
+      return `This run has no ${name} “${value}”.${named === "" ? "" : ` It has ${named}${more}.`}`;
     }
+
+    const isUnknownField = name !== "" && ofField === undefined;
+    if (isUnknownField && !run.operations.process.keys().some(predicateOf(run, term)))
+      return `The search has no field “${name}”. It knows ${[...fields.keys()].join(", ")}.`;
   }
+  return null;
 }
 
 const rowsBetweenYields = 20_000;
@@ -80,7 +138,7 @@ const rowsBetweenYields = 20_000;
  * The search yields to the event loop regularly, so that the page stays responsive.
  */
 export async function search(run: Run, query: string, signal: AbortSignal): Promise<Int32Array | null> {
-  const terms = query.match(/\S+/g) ?? [];
+  const terms = termsOf(query);
   if (terms.length === 0) return new Int32Array(0);
   const predicates = terms.map((term) => predicateOf(run, term));
   const found: number[] = [];

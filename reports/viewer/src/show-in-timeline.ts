@@ -1,4 +1,4 @@
-// What a click in another section does to the timeline: it selects an operation, moves the view, or scrolls the page.
+// What a click in another section does to the timeline: it selects an operation, or moves the view.
 import { isOnKey } from "../../encoding/columns.js";
 import { operationOf, type Run } from "./run.js";
 import type { ViewModel } from "./view.js";
@@ -37,16 +37,4 @@ export function showViolation(run: Run, viewModel: ViewModel, index = 0): void {
 
   const last = violation.operations.at(-1);
   if (last !== undefined) viewModel.set({ pinned: last });
-}
-
-/** Scrolls the page to the element that a selector names. */
-export function jumpTo(selector: string): void {
-  const reducesMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
-  document.querySelector(selector)?.scrollIntoView({ behavior: reducesMotion ? "auto" : "smooth", block: "start" });
-}
-
-/** Scrolls the page to the timeline, and gives it the keyboard's focus. */
-export function jumpToTimeline(): void {
-  jumpTo("#timeline");
-  document.querySelector<HTMLElement>("#timeline-lanes")?.focus({ preventScroll: true });
 }

@@ -7,17 +7,37 @@ import { stepFormatter } from "../../../history/step-formatter.js";
 import { outcomeOk, type Operations } from "../../encoding/columns.js";
 import { Dictionary } from "../../encoding/dictionary.js";
 
-const maxLetters = 24;
+const maxLetters = 36;
+/** A shortened text keeps this many letters at each end, and on each side of a place in which it differs from another. */
+const keptLetters = { atEnds: 12, atDifference: 6 };
 
-/** Cuts the middle, because long keys and values often differ only at one end. */
-function shortened(text: string): string {
-  return text.length <= maxLetters ? text : `${text.slice(0, maxLetters / 2)}…${text.slice(1 - maxLetters / 2)}`;
+const endsOf = (text: string): string => `${text.slice(0, keptLetters.atEnds)}…${text.slice(-keptLetters.atEnds)}`;
+
+/** Cuts a long text, but keeps the first place in which it differs from each of `others` that has the same ends. */
+function shortened(text: string, others: readonly string[]): string {
+  if (text.length <= maxLetters) return text;
+  const letters = text.split("");
+  const alike = others.filter((other) => other !== text && endsOf(other) === endsOf(text));
+  // A text that is the start of another one differs from it only at its end.
+  const differences = alike.map((other) => letters.findIndex((letter, index) => letter !== other[index]));
+  if (differences.includes(-1)) return text;
+
+  const isKept = (index: number): boolean =>
+    Math.min(index, text.length - 1 - index) < keptLetters.atEnds ||
+    differences.some((difference) => Math.abs(index - difference) <= keptLetters.atDifference);
+  return letters
+    .map((letter, index) => (isKept(index) ? letter : "…"))
+    .join("")
+    .replaceAll(/…+/g, "…");
 }
 
-export const valueText = (value: JsonValue): string => shortened(asWritten(value));
-
-/** `stepText` puts one step into words, with long keys and values shortened. */
-export const { stepText } = stepFormatter(valueText);
+/** The functions that put these steps and their values into words. They shorten long texts, but keep them apart. */
+export function formatterOf(steps: readonly MicroOperation[]) {
+  const values = steps.flatMap(([, key, value]) => [key, ...(Array.isArray(value) ? value : [value])]);
+  const longTexts = [...new Set(values.map(asWritten))].filter(({ length }) => length > maxLetters);
+  const valueText = (value: JsonValue): string => shortened(asWritten(value), longTexts);
+  return { valueText, stepText: stepFormatter(valueText).stepText };
+}
 
 const isStep = (value: unknown): value is MicroOperation => Array.isArray(value) && value.length >= 3;
 /** A value that the report has truncated ends with a note in parentheses, which JSON never does. */
@@ -41,6 +61,7 @@ export function transactionText(operations: Operations, row: number): string {
   const answered = operations.outcome[row] === outcomeOk ? stepsIn(operations.output(row)) : [];
   // The steps come from the output as far as it is available, and the remaining ones from the input.
   const steps = [...answered, ...stepsIn(input).slice(answered.length)];
+  const { stepText } = formatterOf(steps);
   const texts = steps.map((step, index) => stepText(step, index < answered.length));
   return [...texts, ...(isTruncated(input) ? ["…"] : [])].join("; ") || transactionFunction;
 }

@@ -1,8 +1,9 @@
 // The one table component of the report. A section describes its columns as data, and gets sorting, a button that
 // shows all rows, and details that expand below a row.
 import type { ComponentChildren } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { plural } from "./format.js";
+import { useChoice, useFlag } from "./choices.js";
 import { Button, PlainButton } from "./components.js";
 
 export interface Column<Row> {
@@ -44,13 +45,15 @@ interface Sorting {
 /** A table that scrolls sideways if it is too wide. */
 export function Table<Row>(properties: TableProperties<Row>) {
   const { rows, columns, cssClass, id, caption, idOf, details, sortedBy = -1, limit } = properties;
-  const [sorting, setSorting] = useState<Sorting>({ column: sortedBy, descending: false });
-  const [showsAll, setShowsAll] = useState(limit === undefined);
+  const [sortText, setSortText] = useChoice("sort", String(sortedBy));
+  const sorting = { column: Number.parseInt(sortText), descending: sortText.endsWith("-down") };
+  const setSorting = ({ column, descending }: Sorting): void => setSortText(`${column}${descending ? "-down" : ""}`);
+  const [showsAll, setShowsAll] = useFlag("all-rows");
 
   const sorted = useMemo(() => {
     const order = columns[sorting.column]?.order;
     return order === undefined ? rows : rows.toSorted((a, b) => (sorting.descending ? order(b, a) : order(a, b)));
-  }, [rows, sorting]);
+  }, [rows, sortText]);
   const shown = showsAll ? sorted : sorted.slice(0, limit?.rows);
 
   return (
@@ -72,7 +75,7 @@ export function Table<Row>(properties: TableProperties<Row>) {
           </thead>
           <tbody>
             {shown.map((row, index) => (
-              <TableRow key={idOf?.(row) ?? index} {...properties} row={row} />
+              <TableRow key={idOf?.(row) ?? index} {...properties} row={row} name={`row-${idOf?.(row) ?? index}`} />
             ))}
           </tbody>
         </table>
@@ -122,8 +125,14 @@ function ColumnHeader<Row>({ column, index, sorting, onSort }: HeaderProperties<
   );
 }
 
-function TableRow<Row>({ row, columns, cssClassOf, details }: TableProperties<Row> & { readonly row: Row }) {
-  const [isOpen, setIsOpen] = useState(false);
+function TableRow<Row>({
+  row,
+  name,
+  columns,
+  cssClassOf,
+  details,
+}: TableProperties<Row> & { readonly row: Row; readonly name: string }) {
+  const [isOpen, setIsOpen] = useFlag(name);
   const detailsContent = details?.cell(row) ?? null;
   const rowClass = cssClassOf?.(row);
   // The CSS class `current` marks the row at which a reader stands who steps through a table. Screen readers are told.

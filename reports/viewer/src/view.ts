@@ -1,7 +1,7 @@
-// The view is what the reader has chosen to look at: a span of time, a key, a search and a selected operation. All
-// charts share one view, so that zooming one zooms all. The view lives in a `ViewModel` outside of Preact, because
+// The view is what the reader has chosen to look at: a place, a span of time, a key, a search, an operation, and the choices
+// of the sections. The address holds all of it (`deep-link.ts`). All charts share one view, so that zooming one zooms all. The view lives in a `ViewModel` outside of Preact, because
 // panning changes it sixty times a second. Canvases listen to it directly, and components subscribe with `useView`.
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useReducer, useRef, useState } from "preact/hooks";
 import type { Story } from "../../story/story.js";
 import type { Span } from "./faults.js";
 import type { Run } from "./run.js";
@@ -17,6 +17,10 @@ export function laneKindsOf({ operations }: Run): readonly LaneKind[] {
 }
 
 export interface View extends Span {
+  /** The id of the section in which the reader is (`place.ts`). */
+  readonly place: string;
+  /** The choices of the sections that differ from their first values, by name (`choices.tsx`). */
+  readonly choices: Readonly<Record<string, string>>;
   /** Whether the timeline has a lane for each client, each key or each node. */
   readonly lanes: LaneKind;
   /** The index of the only key to show, or null for all keys. */
@@ -47,26 +51,43 @@ export interface SectionProperties extends RunViewProperties {
 const minSpanNs = 20_000;
 
 /** The whole run, with a little room on both sides. */
-export const wholeRunSpan = (endNs: number): Span => ({ fromNs: -endNs * 0.004, toNs: endNs * 1.012 });
+export const wholeRunSpan = (endNs: number): Span => ({
+  fromNs: Math.round(-endNs * 0.004),
+  toNs: Math.round(endNs * 1.012),
+});
 
 /** Moves and resizes a span so that it lies inside `whole`, and is not shorter than the limit of the zoom. */
 export function clampSpan(whole: Span, fromNs: number, toNs: number): Span {
   const span = Math.min(Math.max(toNs - fromNs, minSpanNs), whole.toNs - whole.fromNs);
   const from = Math.min(Math.max((fromNs + toNs) / 2 - span / 2, whole.fromNs), whole.toNs - span);
-  return { fromNs: from, toNs: from + span };
+  // An address holds whole nanoseconds, and must give the very same span again.
+  return { fromNs: Math.round(from), toNs: Math.round(from + span) };
 }
 
-/** The choices of the view when the page opens. */
-export const defaultChoices = { lanes: "process", key: null, query: "", violation: 0, pinned: null } as const;
+/** The view when the page opens, apart from its span. */
+export const initialView = {
+  place: "top",
+  lanes: "process",
+  key: null,
+  query: "",
+  violation: 0,
+  pinned: null,
+  choices: {},
+} as const;
+
+/** A section may choose a time of its own under this name, as in `nodes.time`. A new span of the page undoes that. */
+export const timeChoice = "time";
 
 type Listener = (view: View, before: View) => void;
 
 export class ViewModel {
   #view: View;
   readonly #listeners = new Set<Listener>();
+  /** Takes the reader to another place of the page, so that Back returns. `followAddress` provides it. */
+  jumpTo: (place: string) => void = (place) => this.set({ place });
 
   constructor(readonly endNs: number) {
-    this.#view = { ...wholeRunSpan(endNs), ...defaultChoices, hoverNs: null };
+    this.#view = { ...wholeRunSpan(endNs), ...initialView, hoverNs: null };
   }
 
   get view(): View {
@@ -80,6 +101,12 @@ export class ViewModel {
     if ((Object.keys(change) as (keyof View)[]).every((name) => before[name] === next[name])) return;
     this.#view = next;
     for (const listener of this.#listeners) listener(next, before);
+  }
+
+  /** Sets the choice with this name, or with `undefined` gives it its first value again. */
+  choose(name: string, text: string | undefined): void {
+    const { [name]: before, ...others } = this.#view.choices;
+    if (text !== before) this.set({ choices: text === undefined ? others : { ...others, [name]: text } });
   }
 
   /** Calls `listener` after every change. Returns a function that removes the listener. */
@@ -101,7 +128,10 @@ export class ViewModel {
   }
 
   show(fromNs: number, toNs: number): void {
-    this.set(clampSpan(wholeRunSpan(this.endNs), fromNs, toNs));
+    const choices = Object.entries(this.#view.choices);
+    const kept = choices.filter(([name]) => !name.endsWith(`.${timeChoice}`));
+    const span = clampSpan(wholeRunSpan(this.endNs), fromNs, toNs);
+    this.set(kept.length === choices.length ? span : { ...span, choices: Object.fromEntries(kept) });
   }
 
   /** Shows a span with some time around it. */
@@ -111,7 +141,8 @@ export class ViewModel {
   }
 
   showAll(): void {
-    this.set(wholeRunSpan(this.endNs));
+    const { fromNs, toNs } = wholeRunSpan(this.endNs);
+    this.show(fromNs, toNs);
   }
 
   /** Multiplies the span by `factor`, so a factor below 1 zooms in. The time `atNs` stays where it is on the screen. */
@@ -137,12 +168,30 @@ export function debounced(action: () => void, quietMs = 90): () => void {
 
 /** A hook that returns a part of the view, and renders the component again when that part changes. */
 export function useView<Picked>(viewModel: ViewModel, pick: (view: View) => Picked): Picked {
-  const [picked, setPicked] = useState(() => pick(viewModel.view));
-  useEffect(() => {
-    setPicked(() => pick(viewModel.view));
-    return viewModel.listen((view) => setPicked(() => pick(view)));
-  }, [viewModel]);
+  // `pick` may change between renderings, so the listener takes the latest one.
+  const latest = useRef(pick);
+  latest.current = pick;
+  const picked = pick(viewModel.view);
+  const shown = useRef(picked);
+  shown.current = picked;
+
+  const [, renderAgain] = useReducer((count: number) => count + 1, 0);
+  useLayoutEffect(
+    () => viewModel.listen((view) => latest.current(view) !== shown.current && renderAgain(undefined)),
+    [viewModel],
+  );
   return picked;
+}
+
+/** A hook that returns the span that the reader has chosen, once it has come to rest. Null stands for the whole run. */
+export function useChosenSpan(viewModel: ViewModel): Span | null {
+  const chosen = (): Span | null => {
+    const { fromNs, toNs } = viewModel.view;
+    return viewModel.showsWholeRun ? null : { fromNs, toNs };
+  };
+  const [span, setSpan] = useState(chosen);
+  useLayoutEffect(() => viewModel.listenToSpan(debounced(() => setSpan(chosen))), [viewModel]);
+  return span;
 }
 
 /** The right margin of every chart, in pixels. All charts have the same margins, so that their time axes align. */

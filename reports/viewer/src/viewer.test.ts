@@ -7,13 +7,14 @@ import { encodePayload } from "../../encode-payload.js";
 import { unpackSections } from "../../encoding/pack-sections.js";
 import { sampleRun, type SampleOptions } from "../../testing/sample-run.js";
 import { coreOperations, describeEdge, edgesOf, operationPhrase } from "./core.js";
+import { planPhrases } from "./facts.js";
 import { linkOf, viewOfLink } from "./deep-link.js";
 import { faultsDuring, faultSpans, mergedSpans, singledOut, targetText } from "./faults.js";
 import { count, duration, measure, timeTicks } from "./format.js";
 import { decodeRun, type Run } from "./run.js";
 import { bucketsOf, overallQuantiles } from "./performance/buckets.js";
 import { recoveries } from "./performance/recovery.js";
-import { search } from "./search.js";
+import { search, whyNothingFound } from "./search.js";
 import { groupMeasures, describeStanding } from "./group-measures.js";
 import { calledBefore, layOut, occupiedUntil, operationAt } from "./timeline/rows.js";
 import { ViewModel } from "./view.js";
@@ -88,6 +89,33 @@ test("the terms of a search all have to fit, by field or by word", async () => {
   );
   expect(expected.length).toBeGreaterThan(5);
   expect([...(found ?? [])]).toEqual(expected);
+});
+
+test("the search knows the page's own words, and says which term it does not know", async () => {
+  const rowsOf = async (query: string) => [...((await search(run, query, never)) ?? [])];
+  expect(await rowsOf("op:13")).toEqual([13]);
+  for (const [query = "", same = ""] of [
+    ["key: k7", "key:k7"],
+    ["outcome:failed", "outcome:fail"],
+  ]) {
+    expect(await rowsOf(query)).toEqual(await rowsOf(same));
+    expect(await rowsOf(query)).not.toEqual([]);
+  }
+  const [failed = 0] = await rowsOf("outcome:fail");
+  expect(await rowsOf(`error:${operations.error(failed)?.match(/\w+/)?.[0]}`)).toContain(failed);
+
+  expect(
+    ["get colour:red", "outcome:lost", "key:k1 value:nowhere"].map((query) => whyNothingFound(run, query)),
+  ).toEqual([
+    "The search has no field “colour”. It knows key, node, function, outcome, process, thread, op, value, error.",
+    "This run has no outcome “lost”. It has fail, info, ok, open.",
+    null,
+  ]);
+});
+
+test("a rate below one operation a second is not rounded up", () => {
+  const { plan } = run.payload;
+  expect(planPhrases({ plan: { ...plan, rate_per_s: 0.5 } }).join()).toContain(" at 0.5 operations/s");
 });
 
 test("an empty search finds nothing, and letters that mean something to a regular expression mean nothing here", async () => {
@@ -266,10 +294,11 @@ test("a link restores the view, and parameters that do not fit the run are ignor
     query: "key:k3 & <b>",
     violation: 0,
     pinned: 17,
+    choices: { "logs.level": "error" },
   } as const;
   const { violation: _first, ...asked } = looked;
   expect(viewOfLink(linkOf(looked, run, false), run)).toEqual(asked);
-  const whole = { ...looked, lanes: "process", key: null, query: "", pinned: null } as const;
+  const whole = { ...looked, lanes: "process", key: null, query: "", pinned: null, choices: {} } as const;
   expect(linkOf(whole, run, true)).toBe("");
   expect(viewOfLink("from=2&to=1&lanes=wild&key=nothing&op=99999999&violation=7&op=-1&constructor=1", run)).toEqual({});
 });

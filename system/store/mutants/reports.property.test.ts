@@ -64,7 +64,7 @@ const replayFileOf = (bug: string): string =>
   resolve(import.meta.dirname, "../regressions", bug.toLowerCase().replace("+", "-"), "replay.json");
 
 // Ten seeds miss many bugs, but the schedule of a regression is known to show its bug.
-test.each(isNightly ? bugs.filter((bug) => existsSync(replayFileOf(bug))) : ["M14"])(
+test.each(isNightly ? bugs.filter((bug) => existsSync(replayFileOf(bug))) : ["M15"])(
   "the report of the regression of %s agrees with its files, and its folder can repeat it",
   async (bug) => {
     const { cwd, minos } = folderWith({});

@@ -6,11 +6,13 @@ import { messageOf } from "../../../../common/message-of.js";
 import { logEntriesOf, type LogTable } from "../../../logs/entries.js";
 import { logLevels, type LogLevel } from "../../../logs/line.js";
 import { dataElements } from "../../../payload.js";
+import { useChoice, useList, useOption } from "../choices.js";
 import { Button, Section } from "../components.js";
 import type { Span } from "../faults.js";
 import { count, plural, seconds } from "../format.js";
 import { inflated, takeData } from "../unpack.js";
-import { debounced, type SectionProperties, type ViewModel } from "../view.js";
+import { Commands } from "../sections/summary.js";
+import { useChosenSpan, type SectionProperties } from "../view.js";
 import { filtered, rowsOf, type LogFilter } from "./filter.js";
 import { LogRows } from "./rows.js";
 
@@ -24,11 +26,22 @@ const levelLabels: Readonly<Record<LogLevel, string>> = {
   error: "only errors",
 };
 
-/** The selected range. The whole run also has the lines of the boot and of the teardown, which no chart shows. */
-const rangeOf = (viewModel: ViewModel): Span =>
-  viewModel.showsWholeRun
-    ? { fromNs: -Infinity, toNs: Infinity }
-    : { fromNs: viewModel.view.fromNs, toNs: viewModel.view.toNs };
+/** The whole run also has the lines of the boot and of the teardown, which no chart shows. */
+const allTime: Span = { fromNs: -Infinity, toNs: Infinity };
+
+/** The section "Logs" of a simulated run. */
+export function TraceInPlaceOfLogs({ run }: SectionProperties) {
+  const { traceCommand } = run.payload;
+  return (
+    <Section id="logs" title="Logs">
+      <p>
+        Simulated nodes write no logs. The trace has their messages, writes and changes of state, and the section{" "}
+        <a href="#messages">Messages</a> draws a part of it.
+      </p>
+      {traceCommand !== undefined && <Commands commands={[{ label: "inspect", command: traceCommand }]} />}
+    </Section>
+  );
+}
 
 export function Logs(properties: SectionProperties) {
   const [table, setTable] = useState<LogTable | null>(null);
@@ -58,9 +71,14 @@ export function Logs(properties: SectionProperties) {
 
 function LoadedLogs({ run, story, viewModel, table }: SectionProperties & { readonly table: LogTable }) {
   const entries = useMemo(() => logEntriesOf(run, table), [run, table]);
-  const [filter, setFilter] = useState<LogFilter>({ ...rangeOf(viewModel), query: "", nodes: [], level: "debug" });
-  const change = (changed: Partial<LogFilter>): void => setFilter((before) => ({ ...before, ...changed }));
-  useEffect(() => viewModel.listenToSpan(debounced(() => change(rangeOf(viewModel)))), [viewModel]);
+  const span = useChosenSpan(viewModel);
+  const [query, setQuery] = useChoice("find");
+  const [nodes, setNodes] = useList("nodes");
+  const [level, setLevel] = useOption("level", logLevels);
+  const filter: LogFilter = useMemo(
+    () => ({ ...(span ?? allTime), query, nodes, level }),
+    [span, query, nodes.join(), level],
+  );
 
   const matches = useMemo(() => filtered(entries, filter), [entries, filter]);
   const rows = useMemo(() => rowsOf(matches, filter), [matches, filter]);
@@ -68,9 +86,9 @@ function LoadedLogs({ run, story, viewModel, table }: SectionProperties & { read
   const focusNs = story?.toNs ?? run.endNs;
   const anchor = focusNs > filter.toNs ? 0 : rows.findLastIndex(({ timeNs }) => timeNs <= focusNs);
 
-  const { nodes, fromNs, toNs } = filter;
+  const { fromNs, toNs } = filter;
   const toggleNode = (node: string): void =>
-    change({ nodes: nodes.includes(node) ? nodes.filter((other) => other !== node) : [...nodes, node] });
+    setNodes(nodes.includes(node) ? nodes.filter((other) => other !== node) : [...nodes, node]);
   const lineCount = matches.reduce((sum, { type }) => sum + Number(type === "line"), 0);
   const isWholeRun = fromNs === -Infinity;
 
@@ -81,7 +99,8 @@ function LoadedLogs({ run, story, viewModel, table }: SectionProperties & { read
           type="search"
           placeholder="Search the logs"
           aria-label="Search the logs"
-          onInput={(event) => change({ query: event.currentTarget.value })}
+          value={query}
+          onInput={(event) => setQuery(event.currentTarget.value)}
         />
         <div role="group" aria-label="Show only these nodes">
           {table.nodes.map((node) => (
@@ -90,10 +109,10 @@ function LoadedLogs({ run, story, viewModel, table }: SectionProperties & { read
             </Button>
           ))}
         </div>
-        <select aria-label="Level" onChange={(event) => change({ level: event.currentTarget.value as LogLevel })}>
-          {logLevels.map((level) => (
-            <option key={level} value={level}>
-              {levelLabels[level]}
+        <select aria-label="Level" value={level} onChange={(event) => setLevel(event.currentTarget.value as LogLevel)}>
+          {logLevels.map((option) => (
+            <option key={option} value={option}>
+              {levelLabels[option]}
             </option>
           ))}
         </select>

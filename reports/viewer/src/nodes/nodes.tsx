@@ -1,26 +1,27 @@
 // The section "Nodes". A chart has a horizontal strip for each node, which shows one metric over time, such as its CPU
 // use. A table shows what each node had reported at a moment that the reader chooses.
 // That moment stays within the range of time that the whole page has selected.
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { LeaderRecord } from "../../../payload.js";
-import { jumpToTimeline } from "../show-in-timeline.js";
 import { seconds } from "../format.js";
 import type { Run } from "../run.js";
 import { listen } from "../navigate.js";
 import { Table } from "../table.js";
 import { Button, Section } from "../components.js";
+import { Disclosure, useChoice, useOption } from "../choices.js";
 import { TimeChart } from "../time-chart.js";
-import { timeScale, type RunViewProperties } from "../view.js";
+import { timeChoice, timeScale, useChosenSpan, type RunViewProperties } from "../view.js";
 import { drawNodes, rowHeight } from "./draw-nodes.js";
 import {
   metricNames,
   metrics,
   metricText,
   readSeries,
+  readingAt,
   rolesOf,
-  valueAt,
   valuesOf,
   type Metric,
+  type Reading,
   type Series,
 } from "./series.js";
 
@@ -33,26 +34,35 @@ function initialMomentNs(run: Run): number {
 }
 
 export function Nodes({ run, viewModel }: RunViewProperties) {
-  const nodeSeries = useMemo(() => readSeries(run.payload.nodes), [run]);
-  const [momentNs, setMoment] = useState(() => initialMomentNs(run));
-  // The metrics for which at least one node has values.
-  const measured = metrics.filter((metric) => nodeSeries.some((series) => valuesOf(series, metric) !== null));
-  const [metric, setMetric] = useState<Metric>(measured[0] ?? "behind");
-
   const about =
-    nodeSeries.length === 0
+    run.payload.nodes.length === 0
       ? "no status samples in this run"
       : "as each node reported; hatched: no answer; dark bar: leader";
-
-  useEffect(
-    () =>
-      viewModel.listenToSpan(() => {
-        const { fromNs, toNs } = viewModel.view;
-        const middleNs = Math.min(run.endNs, Math.max(0, (fromNs + toNs) / 2));
-        setMoment((ns) => (ns >= fromNs && ns <= toNs ? ns : middleNs));
-      }),
-    [viewModel],
+  return (
+    <Section id="nodes" title="Nodes" about={about}>
+      {run.payload.nodes.length > 0 && <NodeCharts run={run} viewModel={viewModel} />}
+    </Section>
   );
+}
+
+/** The moment that the reader has chosen. Otherwise it is the initial one, or the middle of a span that lacks that. */
+function useMoment({ run, viewModel }: RunViewProperties): readonly [number, (ns: number) => void] {
+  const { fromNs = 0, toNs = run.endNs } = useChosenSpan(viewModel) ?? {};
+  const [text, setText] = useChoice(timeChoice);
+  const choose = (ns: number): void => setText(String(Math.round(ns) / 1e9));
+
+  const initialNs = initialMomentNs(run);
+  const defaultNs = initialNs >= fromNs && initialNs <= toNs ? initialNs : (fromNs + toNs) / 2;
+  const chosenNs = Math.round(Number.parseFloat(text) * 1e9);
+  return [Math.min(run.endNs, Math.max(0, Number.isNaN(chosenNs) ? defaultNs : chosenNs)), choose];
+}
+
+function NodeCharts({ run, viewModel }: RunViewProperties) {
+  const nodeSeries = useMemo(() => readSeries(run.payload.nodes), [run]);
+  const [momentNs, setMoment] = useMoment({ run, viewModel });
+  // The metrics for which at least one node has values.
+  const measured = metrics.filter((metric) => nodeSeries.some((series) => valuesOf(series, metric) !== null));
+  const [metric, setMetric] = useOption("metric", [measured[0] ?? "behind", ...measured]);
 
   const chooseMomentOnClick = (holder: HTMLElement): void =>
     listen(holder, {
@@ -63,37 +73,33 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
     });
 
   return (
-    <Section id="nodes" title="Nodes" about={about}>
-      {nodeSeries.length > 0 && (
-        <>
-          <div class="node-metrics" role="group" aria-label="What the strips show">
-            {measured.map((name) => (
-              <Button key={name} aria-pressed={name === metric} onClick={() => setMetric(name)}>
-                {metricNames[name]}
-              </Button>
-            ))}
-          </div>
-          <TimeChart
-            run={run}
-            viewModel={viewModel}
-            cssClass="node-strips"
-            label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
-            height={nodeSeries.length * rowHeight}
-            draw={(chart) => drawNodes({ ...chart, nodeSeries, metric, momentNs })}
-            attach={chooseMomentOnClick}
-          />
-          <Silences nodeSeries={nodeSeries} />
-          <StatesAtMoment
-            run={run}
-            viewModel={viewModel}
-            nodeSeries={nodeSeries}
-            shown={measured}
-            momentNs={momentNs}
-            onMoment={setMoment}
-          />
-        </>
-      )}
-    </Section>
+    <>
+      <div class="node-metrics" role="group" aria-label="What the strips show">
+        {measured.map((name) => (
+          <Button key={name} aria-pressed={name === metric} onClick={() => setMetric(name)}>
+            {metricNames[name]}
+          </Button>
+        ))}
+      </div>
+      <TimeChart
+        run={run}
+        viewModel={viewModel}
+        cssClass="node-strips"
+        label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
+        height={nodeSeries.length * rowHeight}
+        draw={(chart) => drawNodes({ ...chart, nodeSeries, metric, momentNs })}
+        attach={chooseMomentOnClick}
+      />
+      <Silences nodeSeries={nodeSeries} />
+      <StatesAtMoment
+        run={run}
+        viewModel={viewModel}
+        nodeSeries={nodeSeries}
+        shown={measured}
+        momentNs={momentNs}
+        onMoment={setMoment}
+      />
+    </>
   );
 }
 
@@ -102,8 +108,7 @@ function Silences({ nodeSeries }: { readonly nodeSeries: readonly Series[] }) {
   const silent = nodeSeries.filter(({ silences }) => silences.length > 0);
   if (silent.length === 0) return null;
   return (
-    <details>
-      <summary>Why nodes gave no answer</summary>
+    <Disclosure name="silences" summary="Why nodes gave no answer">
       <ul>
         {silent.map(({ node, silences }) => (
           <li key={node}>
@@ -115,7 +120,7 @@ function Silences({ nodeSeries }: { readonly nodeSeries: readonly Series[] }) {
           </li>
         ))}
       </ul>
-    </details>
+    </Disclosure>
   );
 }
 
@@ -130,6 +135,7 @@ interface MomentProperties extends RunViewProperties {
 /** A slider that chooses a moment, and a table of what each node had last reported at that moment. */
 function StatesAtMoment({ run, viewModel, nodeSeries, shown, momentNs, onMoment }: MomentProperties) {
   const roleOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
+  const readingOf = (series: Series) => readingAt(series, momentNs, run.payload.progressAtViolation);
   const missing = (["cpu", "memory"] as const)
     .filter((metric) => !shown.includes(metric))
     .map((name) => metricNames[name]);
@@ -155,7 +161,7 @@ function StatesAtMoment({ run, viewModel, nodeSeries, shown, momentNs, onMoment 
         <Button
           onClick={() => {
             viewModel.show(momentNs - marginNs, momentNs + marginNs);
-            jumpToTimeline();
+            viewModel.jumpTo("timeline");
           }}
         >
           in the timeline
@@ -167,13 +173,14 @@ function StatesAtMoment({ run, viewModel, nodeSeries, shown, momentNs, onMoment 
         columns={[
           { name: "node", cssClass: "value", isHead: true, cell: ({ node }) => node },
           { name: "group", cell: ({ group }) => group ?? "–" },
-          { name: "it said", cell: (series) => describeRole(roleOf(series)) },
+          { name: "it last said", cell: (series) => describeRole(roleOf(series)) },
           { name: "ballot", cssClass: "value", cell: (series) => roleOf(series)?.ballot },
           ...shown.map((metric) => ({
             name: metricNames[metric],
             cssClass: "number",
-            cell: (series: Series) => metricText(metric, valueAt(series, metric, momentNs)),
+            cell: (series: Series) => metricText(metric, readingOf(series).values[metric]),
           })),
+          { name: "measured at", cssClass: "number", cell: (series) => describeTime(readingOf(series)) },
         ]}
       />
       <p class="muted">
@@ -182,6 +189,11 @@ function StatesAtMoment({ run, viewModel, nodeSeries, shown, momentNs, onMoment 
       </p>
     </>
   );
+}
+
+function describeTime({ timeNs, isTraced }: Reading): string {
+  if (timeNs === null) return "–";
+  return `${seconds(timeNs)}, by ${isTraced ? "the trace" : "a status poll"}`;
 }
 
 function describeRole(record: LeaderRecord | undefined): string {

@@ -2,7 +2,7 @@
 // entries that any node of its replica group had decided (committed) at that time, minus the node's own number.
 import { countWhile } from "../../../../common/count-while.js";
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
-import type { NodeSeries } from "../../../nodes.js";
+import type { NodeSeries, TracedProgress } from "../../../nodes.js";
 
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
@@ -77,7 +77,26 @@ export function rolesOf(series: Series, groups: readonly GroupRecord[]): readonl
   return lanes?.find(({ node }) => node === series.node)?.records ?? [];
 }
 
-/** The value in a node's latest sample up to the time `ns`, or null if there is none. */
-export function valueAt(series: Series, metric: Metric, ns: number): number | null {
-  return valuesOf(series, metric)?.[indexAt(series.timesNs, ns)] ?? null;
+/** What is known of a node at some moment. */
+export interface Reading {
+  /** When the values were measured, which may be well before that moment. Null before the first sample. */
+  readonly timeNs: number | null;
+  readonly isTraced: boolean;
+  readonly values: Readonly<Record<Metric, number | null>>;
+}
+
+/** A node's latest sample up to the time `ns`, or what the trace says if it is about that very moment. */
+export function readingAt(series: Series, ns: number, traced: TracedProgress | null): Reading {
+  const index = indexAt(series.timesNs, ns);
+  const valueOf = (metric: Metric): number | null => valuesOf(series, metric)?.[index] ?? null;
+  const values = {
+    behind: valueOf("behind"),
+    decided: valueOf("decided"),
+    cpu: valueOf("cpu"),
+    memory: valueOf("memory"),
+  };
+
+  const exact = traced?.timeNs === ns ? traced.nodes.find(({ node }) => node === series.node) : undefined;
+  if (exact === undefined) return { timeNs: series.timesNs[index] ?? null, isTraced: false, values };
+  return { timeNs: ns, isTraced: true, values: { ...values, behind: exact.behind, decided: exact.decided } };
 }

@@ -4,7 +4,6 @@
 import type { FaultRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";
-import { jumpToTimeline } from "../show-in-timeline.js";
 import { Table, type Column } from "../table.js";
 import { Json, PlainButton, Section } from "../components.js";
 import type { RunViewProperties } from "../view.js";
@@ -53,7 +52,7 @@ export function Faults({ run, viewModel }: RunViewProperties) {
   const { faults } = run.payload;
   const show = ({ requestedNs, confirmedOffNs, healRequestedNs }: FaultRecord): void => {
     viewModel.showAround(requestedNs, confirmedOffNs ?? healRequestedNs ?? requestedNs);
-    jumpToTimeline();
+    viewModel.jumpTo("timeline");
   };
   const about = faults.length === 0 ? "none" : "confirmed at the target, never by an API's answer";
 

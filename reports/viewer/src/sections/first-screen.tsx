@@ -10,11 +10,12 @@ import type { Story } from "../../../story/story.js";
 import { kindsOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { Button, Drawing, PlainButton } from "../components.js";
+import { Disclosure } from "../choices.js";
 import { brokenPromiseOf, describeTrials, testedSystemOf } from "../facts.js";
 import { plural } from "../format.js";
 import { setTheme, type Theme } from "../palette.js";
 import { isVirtual, type Run } from "../run.js";
-import { jumpTo, jumpToTimeline, showViolation } from "../show-in-timeline.js";
+import { showViolation } from "../show-in-timeline.js";
 import { storyDrawingOf } from "../story-drawing.js";
 import type { RunViewProperties, SectionProperties } from "../view.js";
 import { SourcedStatement } from "./sourced.js";
@@ -85,7 +86,7 @@ function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
   if (story.leads.length === 0) return null;
   const showInLogs = (timeNs: number): void => {
     viewModel.show(timeNs - leadMarginNs, timeNs + leadMarginNs);
-    jumpTo("#logs");
+    viewModel.jumpTo("logs");
   };
 
   return (
@@ -166,11 +167,11 @@ function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { 
 
   const showTimeline = (): void => {
     showViolation(run, viewModel);
-    jumpToTimeline();
+    viewModel.jumpTo("timeline");
   };
   const showLogs = (): void => {
     viewModel.showAround(story.fromNs, story.toNs);
-    jumpTo("#logs");
+    viewModel.jumpTo("logs");
   };
 
   return (
@@ -179,10 +180,13 @@ function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { 
       {documented && <SourcedStatement lead="The system documents this." {...documented} />}
       {known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
       {reasonCount > 0 && (
-        <details class="caveats">
-          <summary>{plural(reasonCount, "caveat")} about the rest of the run; the violation stands</summary>
+        <Disclosure
+          name="caveats"
+          class="caveats"
+          summary={<>{plural(reasonCount, "caveat")} about the rest of the run; the violation stands</>}
+        >
           <UnknownReasons run={run} />
-        </details>
+        </Disclosure>
       )}
       <p class="actions">
         <Button onClick={showTimeline}>Show it in the timeline</Button>

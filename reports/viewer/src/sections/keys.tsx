@@ -2,13 +2,13 @@
 // algorithm) that found it, and how long that took. A valid key expands to its linearization, the order that explains
 // every answer.
 import { asWritten } from "../../../../history/canonical.js";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { JsonValue } from "../../../../history/index.js";
 import { byName } from "../../../order.js";
-import { jumpToTimeline } from "../show-in-timeline.js";
 import { count, elapsed, plural, seconds } from "../format.js";
 import { labelOf } from "../describe-operation.js";
 import { type KeyRow, type Run } from "../run.js";
+import { useCount } from "../choices.js";
 import { Table } from "../table.js";
 import { Button, Section, State } from "../components.js";
 import type { RunViewProperties } from "../view.js";
@@ -24,8 +24,8 @@ const byKey = (a: KeyRow, b: KeyRow): number => byName(keyText(a.key), keyText(b
 const operationsPerPage = 200;
 
 /** An order of a key's operations that explains every answer. */
-function Linearization({ run, order }: { readonly run: Run; readonly order: Int32Array }) {
-  const [page, setPage] = useState(0);
+function Linearization({ run, order, name }: { readonly run: Run; readonly order: Int32Array; readonly name: string }) {
+  const [page, setPage] = useCount(`page-of-${name}`, Math.ceil(order.length / operationsPerPage) - 1);
   const from = page * operationsPerPage;
   const shown = [...order.subarray(from, from + operationsPerPage)];
   return (
@@ -64,11 +64,11 @@ export function Keys({ run, viewModel }: RunViewProperties) {
     const index = run.operations.keys.indexOf(name);
     const show = (): void => {
       viewModel.set({ key: index });
-      jumpToTimeline();
+      viewModel.jumpTo("timeline");
     };
     return (
       <Button class="plain value" disabled={index === -1} onClick={show}>
-        {name.slice(0, 80)}
+        {asWritten(key).slice(0, 80)}
       </Button>
     );
   };
@@ -106,8 +106,10 @@ export function Keys({ run, viewModel }: RunViewProperties) {
           ]}
           details={{
             name: "order",
-            cell: ({ linearization: order }) =>
-              order === null || order.length === 0 ? null : <Linearization run={run} order={order} />,
+            cell: ({ linearization: order, key }) =>
+              order === null || order.length === 0 ? null : (
+                <Linearization run={run} order={order} name={keyText(key)} />
+              ),
           }}
         />
       )}

@@ -1,7 +1,6 @@
 // The section "Leaders": a table that says which node led which replica group, from when, and for how long. Each row is
 // a term, a span of time in which one node claimed to lead. Its ballot is Paxos' name for Raft's term number.
 import { useMemo } from "preact/hooks";
-import { jumpToTimeline } from "../show-in-timeline.js";
 import { duration, seconds } from "../format.js";
 import { leaderTerms } from "../leader-terms.js";
 import { Table } from "../table.js";
@@ -17,7 +16,7 @@ export function Leaders({ run, viewModel }: RunViewProperties) {
 
   const showInTimeline = (timeNs: number): void => {
     viewModel.show(timeNs - marginNs, timeNs + marginNs);
-    jumpToTimeline();
+    viewModel.jumpTo("timeline");
   };
   const about =
     groups.length === 0

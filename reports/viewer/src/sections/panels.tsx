@@ -37,7 +37,13 @@ export function componentOf(panel: PanelRecord): FunctionComponent<SectionProper
 }
 
 /** Shows the figure of a story. */
-export function Figure({ id, content, run, story, viewModel }: SectionProperties & StoryFigure) {
+export function Figure({
+  id,
+  content,
+  run,
+  story,
+  viewModel,
+}: SectionProperties & Pick<StoryFigure, "id" | "content">) {
   const Component = components.get(id);
   return Component === undefined ? null : <Component run={run} story={story} viewModel={viewModel} content={content} />;
 }

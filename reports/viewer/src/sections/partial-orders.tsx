@@ -1,13 +1,14 @@
 // Two parts of the section "Why" for a key that is not linearizable. The first lets the reader step through the longest
 // order that the checker found, up to the operation that fits nowhere. The second lists the weaker guarantees that
 // the key still satisfies.
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { Explanation, PartialLinearization } from "../../../../checker/index.js";
 import { showOperation } from "../show-in-timeline.js";
 import { operationPhrase } from "../core.js";
 import { plural } from "../format.js";
 import { operationOf, describeClient, type Run } from "../run.js";
 import { orderRows, guaranteesOf, type OrderRow } from "../partial-linearization.js";
+import { useCount, useFlag } from "../choices.js";
 import { Table } from "../table.js";
 import { Button, PlainButton, State } from "../components.js";
 import type { RunViewProperties } from "../view.js";
@@ -23,8 +24,8 @@ interface Properties extends RunViewProperties {
 
 /** The checker may report several partial orders, each of which leaves out other operations. Buttons choose one. */
 export function Orders({ run, viewModel, explanation, numbers }: Properties) {
-  const [chosen, setChosen] = useState(0);
   const { partials } = explanation;
+  const [chosen, setChosen] = useCount("order", partials.length - 1);
   const partial = partials[chosen];
   if (partial === undefined) return null;
   return (
@@ -46,22 +47,25 @@ export function Orders({ run, viewModel, explanation, numbers }: Properties) {
           </div>
         )}
       </div>
-      <Order key={chosen} run={run} viewModel={viewModel} partial={partial} numbers={numbers} />
+      <Order name={`order-${chosen}`} run={run} viewModel={viewModel} partial={partial} numbers={numbers} />
     </section>
   );
 }
 
 interface OrderProperties extends Omit<Properties, "explanation"> {
   readonly partial: PartialLinearization;
+  /** The start of the names of its choices. */
+  readonly name: string;
 }
 
-function Order({ run, viewModel, partial, numbers }: OrderProperties) {
-  const [maxRows, setMaxRows] = useState(initiallyShown);
+function Order({ run, viewModel, partial, numbers, name }: OrderProperties) {
+  const [showsAll, setShowsAll] = useFlag(`${name}-whole`);
+  const maxRows = showsAll ? partial.order.length : initiallyShown;
   const rows = useMemo(() => orderRows(run, partial, maxRows), [run, partial, maxRows]);
   const placedCount = rows.filter(({ position }) => position !== null).length;
   // The reader steps through the rows, and `step` is the number of the current one, from 1. The state counts back from
   // the last row, so that the current row stays the same when earlier rows are added above it.
-  const [stepsBack, setStepsBack] = useState(0);
+  const [stepsBack, setStepsBack] = useCount(`${name}-back`, rows.length - 1);
   const step = rows.length - stepsBack;
   const current = rows[step - 1];
   const canShowMore = partial.order.length > placedCount;
@@ -91,7 +95,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
         </p>
       </div>
       {hiddenCount > 0 && (
-        <PlainButton disabled={!canShowMore} onClick={() => setMaxRows(partial.order.length)}>
+        <PlainButton disabled={!canShowMore} onClick={() => setShowsAll(true)}>
           {plural(hiddenCount, "step")} before these
         </PlainButton>
       )}

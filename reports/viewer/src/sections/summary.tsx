@@ -6,6 +6,7 @@ import { isRecorded } from "../../../payload.js";
 import type { OfferedCommand, StrengthStanding, Tally } from "../../../summary.js";
 import { figuresOf, isolationOf } from "../../../verdict-labels.js";
 import { Button, Section } from "../components.js";
+import { Disclosure } from "../choices.js";
 import { planPhrases, versionsOf } from "../facts.js";
 import { count, duration, plural } from "../format.js";
 import { isVirtual, type Run } from "../run.js";
@@ -140,14 +141,13 @@ export function SummaryOfRun({ run }: { readonly run: Run }) {
     <>
       <Facts run={run} />
       {notTested.length > 0 && (
-        <details class="unseen">
-          <summary>What this run did not test ({notTested.length})</summary>
+        <Disclosure name="not-tested" class="unseen" summary={<>What this run did not test ({notTested.length})</>}>
           <ul>
             {notTested.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
-        </details>
+        </Disclosure>
       )}
       <p class="plan">{[...planPhrases(run.payload), ...versionsOf(run)].join(" · ")}</p>
       <Commands commands={summary.commands} />

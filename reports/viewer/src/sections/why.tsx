@@ -1,12 +1,13 @@
 // The section "Why", which explains each violation. It draws the core, the few operations that contradict each other,
 // and gives a sentence for each arrow between them. A violation of isolation is drawn as a cycle of transactions.
 import { asWritten } from "../../../../history/canonical.js";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
 import { OperationsTable, withNeighbours } from "../operations-table.js";
-import { jumpToTimeline, showViolation } from "../show-in-timeline.js";
+import { showViolation } from "../show-in-timeline.js";
 import { plural, seconds } from "../format.js";
 import { Button, Drawing, Section } from "../components.js";
+import { ChoiceScope, Disclosure, useFlag } from "../choices.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
 import type { View, RunViewProperties, SectionProperties } from "../view.js";
 import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../core.js";
@@ -17,7 +18,7 @@ import { isAboutKey, isLoss, nameOf } from "../../../verdict-labels.js";
 import { badgeOf, coreOf } from "../run.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";
-import { counterexampleViews } from "./panels.js";
+import { counterexampleViews, Figure } from "./panels.js";
 
 /** The section shows this many violations until the reader asks for all. */
 const initiallyShown = 20;
@@ -25,6 +26,8 @@ const initiallyShown = 20;
 interface ViolationProperties extends RunViewProperties {
   readonly violation: Violation;
 }
+
+const placeOfViolation = (index: number): string => `violation-${index + 1}`;
 
 const shortKey = ({ key }: Violation): string => asWritten(key).slice(0, 200);
 
@@ -76,13 +79,16 @@ function CoreExplanation({
           {!isLoss(violation) && <Guarantees run={run} explanation={explanation} />}
         </>
       )}
-      <details
+      <Disclosure
+        name="around"
         class="alternative"
-        open={explanation === undefined && (violation.key === null || isAboutKey(violation))}
+        startsOpen={explanation === undefined && (violation.key === null || isAboutKey(violation))}
+        summary={
+          <>
+            All operations around it{violation.key !== null && " on this key"} ({nearby.length})
+          </>
+        }
       >
-        <summary>
-          All operations around it{violation.key !== null && " on this key"} ({nearby.length})
-        </summary>
         <OperationsTable
           run={run}
           viewModel={viewModel}
@@ -90,20 +96,21 @@ function CoreExplanation({
           caption={`Around it${onKey}: its operations are numbered`}
           marked={numbers}
         />
-      </details>
+      </Disclosure>
     </>
   );
 }
 
-interface DetailsProperties extends ViolationProperties {
+interface DetailsProperties extends ViolationProperties, SectionProperties {
   readonly index: number;
   /** Whether the story at the top of the page has quoted the violation's message already. */
   readonly isQuoted: boolean;
 }
 
 /** One violation. Only the first is expanded at the start. */
-function ViolationDetails({ run, viewModel, violation, index, isQuoted }: DetailsProperties) {
+function ViolationDetails({ run, story, viewModel, violation, index, isQuoted }: DetailsProperties) {
   const { counterexample, sideBySide, known } = violation;
+  const figure = story?.furtherFigures?.find((further) => further.violation === index);
   // A counterexample is a cycle of transactions, which has its own picture.
   const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
 
@@ -115,32 +122,41 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
   const showInTimeline = (filter: Partial<View> = {}): void => {
     showViolation(run, viewModel, index);
     viewModel.set(filter);
-    jumpToTimeline();
+    viewModel.jumpTo("timeline");
   };
 
   return (
-    <details class="violation" open={index === 0}>
-      <summary>
-        <h3>
-          {nameOf(violation)}
-          {isAboutKey(violation) && counterexample === undefined && (
-            <>
+    <Disclosure
+      name="open"
+      id={placeOfViolation(index)}
+      onOpen={() => viewModel.set({ violation: index })}
+      class="violation"
+      startsOpen={index === 0}
+      summary={
+        <>
+          <h3>
+            {nameOf(violation)}
+            {isAboutKey(violation) && counterexample === undefined && (
+              <>
+                {" "}
+                on key <span class="value">{shortKey(violation)}</span>
+              </>
+            )}
+            {violation.timeNs !== null && <span class="muted"> at {seconds(violation.timeNs)}</span>}
+            <span class="muted">
               {" "}
-              on key <span class="value">{shortKey(violation)}</span>
-            </>
-          )}
-          {violation.timeNs !== null && <span class="muted"> at {seconds(violation.timeNs)}</span>}
-          <span class="muted">
-            {" "}
-            · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
-          </span>
-        </h3>
-        {!isQuoted && <p class="value-text">{violation.message}</p>}
-        {index > 0 && known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
-      </summary>
+              · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
+            </span>
+          </h3>
+          {!isQuoted && <p class="value-text">{violation.message}</p>}
+          {index > 0 && known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
+        </>
+      }
+    >
       {counterexampleViews.map((Counterexample, position) => (
         <Counterexample key={position} run={run} viewModel={viewModel} violation={violation} isFirst={index === 0} />
       ))}
+      {figure !== undefined && <Figure {...figure} run={run} story={story} viewModel={viewModel} />}
       {sideBySide !== undefined && (
         <Drawing
           height={sideBySideHeight(sideBySide)}
@@ -159,7 +175,7 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
         )}
         <span class="muted">fingerprint {violation.fingerprint}</span>
       </p>
-    </details>
+    </Disclosure>
   );
 }
 
@@ -167,20 +183,22 @@ export function Why({ run, story, viewModel }: SectionProperties) {
   const { violations } = run.payload.verdict;
   const { listed, partial } = run.payload.summary.violations;
   const amount = plural(listed, run.payload.verdict.valid === false ? "violation" : "suspicion");
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, setShowsAll] = useFlag("all-violations");
   const outcome = story?.outcome.join(" ") ?? "";
   const shown = showsAll ? violations : violations.slice(0, initiallyShown);
   return (
     <Section id="why" title="Why" about={partial ? `${amount} shown; the history may have more` : amount}>
       {shown.map((violation, index) => (
-        <ViolationDetails
-          key={index}
-          run={run}
-          viewModel={viewModel}
-          violation={violation}
-          index={index}
-          isQuoted={index === 0 && outcome.includes(violation.message)}
-        />
+        <ChoiceScope key={index} name={placeOfViolation(index)}>
+          <ViolationDetails
+            run={run}
+            viewModel={viewModel}
+            story={story}
+            violation={violation}
+            index={index}
+            isQuoted={index === 0 && outcome.includes(violation.message)}
+          />
+        </ChoiceScope>
       ))}
       {shown.length < violations.length && (
         <Button onClick={() => setShowsAll(true)}>

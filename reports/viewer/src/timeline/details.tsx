@@ -2,8 +2,9 @@
 // of the operations in view for readers who cannot see the canvas.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { areTransactions, outcomeInfo, outcomeOk, outcomes } from "../../../encoding/columns.js";
+import { isRecorded } from "../../../payload.js";
 import { OperationsTable, outcomeSigns, withNeighbours } from "../operations-table.js";
-import { duration, plural, seconds } from "../format.js";
+import { asInFile, duration, plural, seconds } from "../format.js";
 import { describeOperation, labelOf } from "../describe-operation.js";
 import { selectedCore, operationOf, describeClient, type Run } from "../run.js";
 import { Button } from "../components.js";
@@ -58,6 +59,7 @@ export function Tooltip({
 /** The panel that shows every recorded field of the selected operation, and its neighbours on the same key. */
 export function Details({ run, viewModel, operation }: RunViewProperties & { readonly operation: number }) {
   const { operations } = run;
+  const { plan } = run.payload;
   const { callNs, endNs, outcome, key, process, node } = operationOf(run, operation);
   const systemIndex = operations.systemIndex[operation] ?? Number.NaN;
   const lagUs = operations.lagUs[operation] ?? 0;
@@ -70,7 +72,7 @@ export function Details({ run, viewModel, operation }: RunViewProperties & { rea
   const facts: readonly (readonly [name: string, value: string | null])[] = [
     ["operation", asked],
     // Long lists are shortened everywhere else, so this line has the complete output.
-    ["answer", hasLists ? output : answered],
+    ["answer", hasLists ? output && asInFile(output) : answered],
     ["outcome", outcomes[outcome] ?? null],
     ["key", key],
     ["process", `${process} (thread ${operations.thread[operation]})`],
@@ -83,7 +85,8 @@ export function Details({ run, viewModel, operation }: RunViewProperties & { rea
     ["phase", operations.phases[operations.phase[operation] ?? -1] ?? null],
     ["system's index", Number.isNaN(systemIndex) ? null : String(systemIndex)],
     ["error", operations.error(operation)],
-    ["number", `${operation}`],
+    // A file numbers its entries in its own way, so the number of the row would mislead.
+    isRecorded(plan) ? ["in the file", plan.places?.[operation] ?? null] : ["number", `${operation}`],
   ];
 
   const violation = useView(viewModel, (view) => view.violation);

@@ -2,7 +2,7 @@
 // including those that are scrolled out of view.
 import { verdictTitles } from "../../../verdict-labels.js";
 import { chartOf, clear, contextOf } from "../canvas.js";
-import { seconds } from "../format.js";
+import { asInFile, seconds } from "../format.js";
 import type { Run } from "../run.js";
 import type { View } from "../view.js";
 import { drawHead, headHeight } from "./draw-head.js";
@@ -28,7 +28,7 @@ function titleOf({ run, view, layout }: TimelineSnapshot): string {
   const { payload } = run;
   const classes = [...new Set(payload.verdict.violations.map((violation) => violation.class))].slice(0, 3);
   const verdict = [verdictTitles[`${payload.verdict.valid}`], classes.join(", ")].filter(Boolean).join(": ");
-  const key = view.key === null ? "" : ` · key ${run.operations.keys[view.key] ?? ""}`;
+  const key = view.key === null ? "" : ` · key ${asInFile(run.operations.keys[view.key] ?? "")}`;
   const cutNote = layout.height > maxLanesHeight ? " · not all lanes" : "";
   const span = `${seconds(Math.max(0, view.fromNs))} – ${seconds(Math.min(view.toNs, run.endNs))}`;
   return `${verdict} · ${payload.plan.name} · ${span} · by ${view.lanes}${key}${cutNote}`;

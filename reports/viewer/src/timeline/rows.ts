@@ -13,6 +13,7 @@ import { countWhile } from "../../../../common/count-while.js";
 import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../encoding/columns.js";
 import { byName } from "../../../order.js";
 import type { LaneKind, View } from "../view.js";
+import { asInFile } from "../format.js";
 
 export interface Row {
   /** The indices of the row's operations, in order of call. */
@@ -83,7 +84,7 @@ class RowBuilder {
 
 /** A key's JSON text without the quotes of a string. */
 export function plainKey(text: string): string {
-  return text.startsWith('"') ? (JSON.parse(text) as string) : text;
+  return text.startsWith('"') ? (JSON.parse(text) as string) : asInFile(text);
 }
 
 function laneLabel(operations: Operations, kind: LaneKind, lane: number): string {

@@ -46,11 +46,10 @@ function showNextFault({ faults }: Run, viewModel: ViewModel, direction: 1 | -1)
 
 /** What a screen reader says of the picture as a whole. */
 function summaryOf(run: Run): string {
-  const { counts } = run.payload.verdict;
-  const faults = run.payload.faults.length;
+  const { counts, faults } = run.payload.summary;
   return (
     `Timeline of ${plural(run.operations.count, "operation")} over ${seconds(run.endNs, 1)}: ${count(counts.ok)} ok, ${count(counts.fail)} failed, ` +
-    `${count(counts.info)} indeterminate, under ${plural(faults, "fault")}. Keys: plus and minus zoom, arrows move, ` +
+    `${count(counts.info)} indeterminate, under ${plural(faults.confirmed, "fault")}. Keys: plus and minus zoom, arrows move, ` +
     `N and P select the next and previous operation, F the next fault, V the violation, 0 the whole run. A table of the operations in view follows.`
   );
 }
@@ -107,6 +106,7 @@ export function Timeline({ run, viewModel }: RunViewProperties) {
           id="timeline-lanes"
           class="timeline-focus"
           tabIndex={0}
+          data-takes-focus
           role="application"
           aria-label={summaryOf(run)}
           onKeyDown={onKeyDown}

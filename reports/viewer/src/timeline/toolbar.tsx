@@ -3,12 +3,12 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation, showViolation } from "../show-in-timeline.js";
-import { count } from "../format.js";
+import { asInFile, count } from "../format.js";
 import { byName } from "../../../order.js";
 import type { MarkRecord } from "../../../payload.js";
 import { badgeOf, hasStatus, type Run } from "../run.js";
 import { functionColour } from "../palette.js";
-import { search } from "../search.js";
+import { search, whyNothingFound } from "../search.js";
 import { Button, Swatch } from "../components.js";
 import { laneKindsOf, useView, type RunViewProperties, type ViewModel } from "../view.js";
 
@@ -46,6 +46,7 @@ function SearchBox({ run, viewModel, found }: Properties) {
   const pinned = useView(viewModel, (view) => view.pinned);
   const matchIndex = found === null || pinned === null ? -1 : found.indexOf(pinned);
   const hasNoMatch = found === null || found.length === 0;
+  const problem = useMemo(() => (found?.length === 0 ? whyNothingFound(run, query) : null), [run, found]);
 
   const showMatch = (direction: 1 | -1): void => {
     if (found === null || found.length === 0) return;
@@ -84,7 +85,9 @@ function SearchBox({ run, viewModel, found }: Properties) {
         ›
       </Button>
       <output class="muted" for="search">
+        {problem}
         {found !== null &&
+          problem === null &&
           (matchIndex >= 0 ? `${count(matchIndex + 1)} of ${count(found.length)}` : `${count(found.length)} found`)}
       </output>
     </div>
@@ -132,7 +135,7 @@ export function Toolbar({ run, viewModel, found, children }: Properties & { read
           <option value="">all keys</option>
           {keys.map(({ name, index }) => (
             <option key={index} value={String(index)}>
-              key {name.slice(0, 60)}
+              key {asInFile(name).slice(0, 60)}
             </option>
           ))}
         </select>

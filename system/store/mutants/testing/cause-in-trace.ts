@@ -42,7 +42,7 @@ function logOf(events: readonly TraceEvent[], node: string, stage: "written" | "
       if (change.type !== "append" && change.type !== "truncate") continue;
       const keptCount = change.type === "append" ? change.index : change.length;
       for (const number of log.keys()) if (number > keptCount) log.delete(number);
-      if (change.type === "truncate") continue;
+      if (change.type !== "append") continue;
 
       const firstNumber = change.index + change.count - change.commands.length + 1;
       for (const [offset, command] of change.commands.entries()) log.set(firstNumber + offset, command);

@@ -8,17 +8,17 @@ import type { HistoryEvent } from "../../../../history/index.js";
 import { payloadOf } from "../../../../reports/testing/payload-of.js";
 import { flawsOfCause } from "./cause-in-trace.js";
 
-const linesOf = <Line>(file: string): readonly Line[] =>
+const linesOf = (file: string): readonly unknown[] =>
   readFileSync(file, "utf8")
     .trimEnd()
     .split("\n")
     .slice(1)
-    .map((line) => JSON.parse(line) as Line);
+    .map((line) => JSON.parse(line) as unknown);
 
 /** Reads the report at `path`, with the operations, the faults and the trace of its run. */
 export function storedPage(path: string) {
   const { payload, story } = payloadOf(readFileSync(path, "utf8"));
-  const events = linesOf<HistoryEvent>(join(dirname(path), "history.jsonl"));
+  const events = linesOf(join(dirname(path), "history.jsonl")) as readonly HistoryEvent[];
   const ends = events.flatMap((event) =>
     event.type === "ok" || event.type === "fail" || event.type === "info" ? event : [],
   );
@@ -36,7 +36,7 @@ export function storedPage(path: string) {
     story,
     operations,
     faultEvents: events.filter((event) => event.type === "fault"),
-    trace: linesOf<TraceEvent>(join(dirname(path), "trace.jsonl")),
+    trace: linesOf(join(dirname(path), "trace.jsonl")) as readonly TraceEvent[],
     finding: diagram?.causalTrace?.finding ?? null,
   };
 }
