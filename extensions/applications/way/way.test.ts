@@ -379,7 +379,7 @@ test("a held call does not seem to have got its answer, and a second duplicate h
   const calls = [
     call(2100, failedId, { trouble: "hold", status: 200 }),
     call(5000, failedId, { status: 200 }),
-    call(9000, laterId),
+    call(9500, laterId),
   ];
   const { story } = decodeReport(sampleApplication(calls));
 

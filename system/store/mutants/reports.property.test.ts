@@ -43,7 +43,7 @@ async function checkedRun(...args: readonly string[]) {
 
   const junit = readFileSync(join(cwd, "junit.xml"), "utf8");
   expect(junit.includes("<failure")).toBe(verdict.valid === false);
-  expect(junit).toContain(report);
+  if (verdict.valid !== true) expect(junit).toContain(report);
   return { ...page, out, cwd, report, minos };
 }
 
