@@ -40,6 +40,7 @@ const minKeysPerConflict = 4;
 const maxRankOfConflict = 20;
 /** A field that repeats its values more often than this, on average, counts something, such as tries or queued jobs. */
 const maxSightingsPerValue = 20;
+const minSightingsPerCount = 2;
 /** A key is clearly fresher than another if that one is this many times as old. */
 const clearAgeRatio = 3;
 
@@ -101,11 +102,17 @@ export class Field {
   readonly #counts = { sightings: 0, values: 0, keys: 0, conflicts: 0, ordinals: 0 };
   /** The score of a source that has none yet. */
   #firstScore = 0;
+  #hadZero = false;
 
   /** Whether ids share the values, as they do a priority, an account, or the name of a worker. */
   get isShared(): boolean {
     const { sightings, values, keys, conflicts } = this.#counts;
     return conflicts * minKeysPerConflict > keys || sightings > values * maxSightingsPerValue;
+  }
+
+  /** A count of jobs may keep step with their keys. But it begins at 0, and stays the same while nothing happens. */
+  get #isCount(): boolean {
+    return this.#hadZero && this.#counts.sightings >= this.#counts.values * minSightingsPerCount;
   }
 
   get #holdsKeys(): boolean {
@@ -117,6 +124,10 @@ export class Field {
     // The noun may be a constant's this time, so a key must still be fresh.
     for (const [source, score] of namesake === undefined ? [] : namesake.#scores)
       this.#scores.set(source, { ...score, bits: Math.min(score.bits, bits.needed - 1) });
+  }
+
+  noteZero(): void {
+    this.#hadZero = true;
   }
 
   /** Counts a value, and returns whether it is new. */
@@ -144,7 +155,7 @@ export class Field {
 
   /** Which of the keys with the same small number may explain it. */
   matchNumber({ value, noun, isNew }: Sighted, keys: readonly Key[], sender: string): readonly Match[] {
-    if (this.isShared) return [];
+    if (this.isShared || this.#isCount) return [];
 
     // A value that was here before its key was made is equal to that by chance.
     const strayTime = this.#strayTimes.get(value) ?? Infinity;

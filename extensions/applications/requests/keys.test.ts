@@ -194,6 +194,19 @@ test("neither a constant nor a slow counter is taken for a key", () => {
   expect(assigned.flat()).toEqual([]);
 });
 
+test("a count of the jobs is not taken for the key of the latest one", () => {
+  const application = new Application();
+  const count = () => application.query("SELECT total FROM statistics", [], [String(application.lastJob)]);
+  count();
+
+  const assigned = Array.from({ length: 20 }, () => {
+    application.doJobs(3);
+    return [count(), count(), count()];
+  });
+
+  expect(assigned.slice(1).flat(2)).toEqual([]);
+});
+
 test("a key is followed into Base64, and on to the UUID with which its job is acknowledged", () => {
   const application = new Application();
   const producer = "5f0c1a2b-0000-4000-8000-abcdefabcdef";

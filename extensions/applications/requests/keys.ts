@@ -66,7 +66,7 @@ export class GivenKeys {
   follow(message: KeyedMessage): Reading {
     this.#now += 1;
     const rows = message.rows.map(({ ids, keys }) => {
-      const values = keys.map((key) => this.#sight(key, message));
+      const values = keys.flatMap((key) => this.#sight(key, message) ?? []);
       return {
         values,
         vote: ids.length > 0 ? withoutWitnesses({ ids }) : voteOf(values, message.expected.ids, message.form),
@@ -92,8 +92,13 @@ export class GivenKeys {
     return { ...found, explain };
   }
 
-  #sight(key: PossibleKey, { subject, sender }: KeyedMessage): Value {
+  #sight(key: PossibleKey, { subject, sender }: KeyedMessage): Value | undefined {
     const field = this.#fieldAt(`${subject} ${key.label}`, key.noun);
+    if (key.value === "0") {
+      field.noteZero();
+      return undefined;
+    }
+
     const sighted = { ...key, isNew: field.count(key.value) };
     const keys = this.#keys.get(key.value) ?? [];
     const matches = key.isUnique

@@ -136,7 +136,7 @@ function* keysIn(versioned: string, position: Position): Generator<PossibleKey> 
       yield { label, value: withoutCount, isUnique: true };
     } else if (/^[\d.]+$/.test(word)) {
       const place = position.passValue(false);
-      const value = word.replace(/^0+/, "");
+      const value = word.replace(/^0+(?=\d)/, "");
       if (/^\d+$/.test(value) && !secondsOrMilliseconds.test(value)) yield { ...place, value, isUnique: false };
     } else {
       afterName.lastIndex = end;
