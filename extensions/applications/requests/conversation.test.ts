@@ -141,14 +141,14 @@ test.each<[string, readonly Chunk[], readonly string[]]>([
     ["SUBSCRIBE a", "UNSUBSCRIBE a", "BRPOP message | a value"],
   ],
   [
-    "scripts of Redis, which are named after their keys and their operation,",
+    "scripts of Redis, whose names hold no value,",
     [
-      command("EVALSHA", "3f2a1b0c", "3", "mail:wait", "mail:active", "mail:17:lock", "ack", "17"),
+      command("EVALSHA", "3f2a1b0c", "1", "mail:17:lock", "17"),
       command("EVAL", "return redis.call('del', 'job:17')", "0"),
       command("EVAL", "return redis.call('del', 'job:18')", "0"),
       ["server", ":1\r\n".repeat(3)],
     ],
-    ["EVAL 3f2a1b0 mail:wait active ?:lock ack | 1", "EVAL e06d332 | 1"],
+    ["EVAL 3f2a1b0 mail:?:lock | 1", "EVAL e06d332 | 1"],
   ],
   [
     "two thousand pipelined commands",

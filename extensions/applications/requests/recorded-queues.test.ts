@@ -70,12 +70,12 @@ const amqp = {
 const mysql = { enqueue: /INSERT INTO jobs/, fetch: /SKIP LOCKED answer$/, finish: /DELETE FROM jobs/ };
 
 test.each<[string, number, Steps]>([
-  ["bullmq", 3, { enqueue: /^api.*EVAL/, fetch: /EVAL.* answer$/, finish: /EVAL 97d8c4d .*events$/ }],
+  ["bullmq", 3, { enqueue: /^api.*EVAL/, fetch: /EVAL.* answer$/, finish: /EVAL 97d8c4d \S+$/ }],
   ["celery", 3, celery],
   ["celery-pickle-amqp", 3, amqp],
   ["rq", 3, { enqueue: /^api.*RPUSH/, fetch: /BLMOVE.* answer$/, finish: /XADD rq:results/ }],
   ["huey", 3, { ...celery, finish: /HDEL/ }],
-  ["asynq", 3, { enqueue: /^api.*EVAL/, fetch: /EVAL.* answer$/, finish: /processed/ }],
+  ["asynq", 3, { enqueue: /^api.*EVAL/, fetch: /EVAL.* answer$/, finish: /EVAL 1241eaa/ }],
   ["amqp", 3, amqp],
   ["jetstream", 3, { enqueue: /^api.*PUB mail/, fetch: /MSG mail/, finish: /PUB JS\.ACK/ }],
   ["redis-streams", 3, { enqueue: /XADD/, fetch: /XREADGROUP.* answer$/, finish: /XACK/ }],

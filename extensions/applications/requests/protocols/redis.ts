@@ -1,7 +1,7 @@
 // The protocol of Redis and Valkey, RESP 2 and 3.
 //
-// A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script has the
-// start of its hash, and the patterns of its first keys. All commands from MULTI to EXEC are one request, because they take effect together.
+// A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script is told from
+// others by the start of its hash. All commands from MULTI to EXEC are one request, because they take effect together.
 import { createHash } from "node:crypto";
 import {
   ignored,
@@ -19,33 +19,19 @@ import { ValueReader, type Value } from "./resp.js";
 /** The commands that set a connection up. They may hold a password, so their kind has none of their arguments. */
 const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
 const maxNamedCommands = 8;
-
-const maxNamedKeys = 4;
 const maxValues = 1_024;
 
 const isScript = (command: string): boolean => /^(?:EVAL|FCALL)/.test(command);
 
-/** Matches a key with a number in a string of a script, and an id. */
-const valueInScript = /(?<=["'][\w:-]*[:_-])\d[\da-f-]*(?=["':])|\b1\d{9}\b/g;
+/** Matches the values that an application may write into the text of a script: the number in a key such as 'job:17', and an id. */
+const valueInScript = /(?<=["'][\w:]{0,60}[a-z]:)\d[\da-f-]*(?=["':])|\b1[1-4]\d{8}\b/g;
 
-function nameOfScript(command: string, script: string): string {
-  if (command.startsWith("FCALL")) return `FCALL ${nameWithoutValues(script)}`;
-
+function kindOfScript(command: string, [script = "", keyCount = "0", firstKey = ""]: readonly string[]): string {
   // A library sends a script's text once, and from then on its hash. Both are the same kind.
-  const hashOfText = (): string =>
-    createHash("sha1").update(script.replaceAll(valueInScript, "?"), "latin1").digest("hex");
-  return `EVAL ${(command.includes("SHA") ? script : hashOfText()).slice(0, 7)}`;
-}
-
-/** Such as "EVAL 3f2a1b0 mail:wait active lock:?". The further keys lack the prefix that they share with the first. */
-function kindOfScript(command: string, [script = "", keyCount = "0", ...rest]: readonly string[]): string {
-  const keys = [...new Set(rest.slice(0, Number(keyCount)).map(nameWithoutValues))].slice(0, maxNamedKeys);
-  const prefix = /^.*:/.exec(keys[0] ?? "")?.[0] ?? "";
-  const shortKeys = keys.map((key, index) => (index > 0 && key.startsWith(prefix) ? key.slice(prefix.length) : key));
-
-  // One script may serve all operations of a queue, and then gets the name of the operation first.
-  const operation = /^[a-z_]{3,20}$/.exec(rest[Number(keyCount)] ?? "")?.[0];
-  return [nameOfScript(command, script), ...shortKeys, operation].filter(Boolean).join(" ");
+  const hash = command.includes("SHA")
+    ? script
+    : createHash("sha1").update(script.replaceAll(valueInScript, "?"), "latin1").digest("hex");
+  return `EVAL ${hash.slice(0, 7)} ${keyCount === "0" ? "" : nameWithoutValues(firstKey)}`.trim();
 }
 
 /** A word names the number that follows it, as the field of a hash or the key of a list does. */
@@ -75,7 +61,7 @@ function valuesOfReply(reply: Value): readonly string[] {
 function kindOf(command: string, args: readonly string[]): string {
   if (loginCommands.has(command)) return login;
   if (command === "PING" || command === "ECHO") return command;
-  if (isScript(command)) return kindOfScript(command, args);
+  if (command.startsWith("EVAL")) return kindOfScript(command, args);
 
   const key = command.startsWith("XREAD") ? args[args.findIndex((word) => /^streams$/i.test(word)) + 1] : args[0];
   return `${command} ${nameWithoutValues(key ?? "")}`.trim();
