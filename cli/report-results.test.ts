@@ -79,7 +79,7 @@ test("the links of a page that is written elsewhere lead to the reports", async 
   expect(page).toContain(`href="../${folderOfDay(1)}/report.html"`);
 });
 
-test("violations share a find if they have the same fingerprint and the same system", async () => {
+test("violations share a find if they have the same symptom and the same system", async () => {
   const { document, page } = await reportOf({
     ...runIn(folderOfDay(1), "crash"),
     ...runIn(folderOfDay(2), "stale read"),

@@ -132,6 +132,7 @@ const commandFields: ReadonlySet<string> = new Set([
   "again",
   "command",
   "hint",
+  "inspect",
   "keep",
   "next",
   "rerun",

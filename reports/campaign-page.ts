@@ -279,7 +279,11 @@ function worstOf(runs: readonly CampaignPageRun[]): RunState {
 function cellLabel(runs: readonly CampaignPageRun[]): string {
   const worst = worstOf(runs);
   const count = runs.filter(({ state }) => state === worst).length;
-  return count === runs.length ? worst : `${worst} in ${count} of ${runs.length}`;
+  if (count === runs.length) return worst;
+
+  const notRun = worst === "not run" ? 0 : runs.filter(({ state }) => state === "not run").length;
+  const share = `${worst} in ${count} of ${runs.length - notRun}`;
+  return notRun === 0 ? share : `${share}, ${notRun} not run`;
 }
 
 const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "crash", "not run"] as const).map(

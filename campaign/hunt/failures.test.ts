@@ -25,7 +25,7 @@ test("a find has one kind of symptom, and crashes are told apart by their last w
 
   const { finds } = summarise(tallyOf([violation("lost write"), ...crashes, violation("stale read")]), null);
 
-  expect(finds?.map(({ classes, runs }) => `${classes.join(", ")}: ${runs.join(", ")}`)).toEqual([
+  expect(finds.map(({ classes, runs }) => `${classes.join(", ")}: ${runs.join(", ")}`)).toEqual([
     "lost write: 1",
     "crash: 2, 4",
     "crash: 3",
@@ -87,7 +87,7 @@ test.each([true, false])("a known bug gets a command to shrink it only if it is 
   const known = { title: "a gap", link: "https://x", isAccepted };
   const violations = (result.violations ?? []).map((violation) => ({ ...violation, known }));
   const { finds } = summarise(tallyOf([{ ...result, violations }]), null);
-  expect(finds?.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
+  expect(finds.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
 });
 
 test("a run that a resume has drawn anew is listed with the options of the attempt that has ended", () => {
@@ -113,7 +113,7 @@ test("a violation that a resume has recovered joins the runs with the same failu
   const executable = join(record.folder.directory, "nothing.cjs");
   writeFileSync(executable, "");
   await campaignRunner({ plans: [], words: {} }, { record, executable, note: () => undefined }).cleanUp?.();
-  expect(summarise(record.tally, null).finds?.map(({ runs }) => runs)).toEqual([[1, 2]]);
+  expect(summarise(record.tally, null).finds.map(({ runs }) => runs)).toEqual([[1, 2]]);
 });
 
 test.each([

@@ -74,7 +74,7 @@ const confirmedWith = (faults: readonly string[]): Repeats => ({
 const terminalLinesOf = ({ tally }: BatchRecord, context: SummaryContext = {}): readonly string[] =>
   shortSummary(summarise(tally, null), context).flat().map(plainLine);
 
-const findsIn = ({ tally }: BatchRecord) => summarise(tally, null).finds ?? [];
+const findsIn = ({ tally }: BatchRecord) => summarise(tally, null).finds;
 const runsOfFinds = (record: BatchRecord) => findsIn(record).map(({ runs }) => runs);
 
 describe("the finds of a hunt", () => {

@@ -37,7 +37,7 @@ function sessionOf(work: Partial<HuntWork> = {}, chosen = hunt) {
     record.ended(run, runner.collect?.(run, { ...result, directory }) ?? result, result.valid !== undefined);
     return { ...record.tally.cellOf(run), request };
   };
-  return { record, make, finds: () => summarise(record.tally, null).finds ?? [] };
+  return { record, make, finds: () => summarise(record.tally, null).finds };
 }
 
 const lostWrite: SeenViolation = { class: "lost write", checker: "c", fingerprint: "lost write/c", message: "why" };

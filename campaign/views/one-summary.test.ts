@@ -49,7 +49,7 @@ test("a campaign that its budget has ended counts only the runs that it has made
 
   const { summary, terminal, page, junit } = viewsOf(record);
 
-  expect(page).toContain("It showed in 2 of 2 runs");
+  expect(page).toMatch(/It showed in 2 of 2 runs.*violation in 2 of 2, 6 not run/);
   expect(summary.resume).toBe(`minos campaign --resume ${record.folder.directory}`);
   for (const view of [terminal, page, junit]) {
     expect(view).toContain("the budget ran out after 2 of 8 runs");
@@ -77,6 +77,7 @@ test.for([
     { classes: ["lost write"], runs: [3], other_classes: ["stale read"] },
   ]);
   expect(page).toMatch(/<h2>2 finds<.*<h3>stale read<.*in 3 of 4 runs.*<h3>lost write<.*in 1 of 4 runs/);
+  expect(page).toMatch(/What was not reached.*No run was valid/);
   for (const view of [terminal, junit])
     expect(
       view

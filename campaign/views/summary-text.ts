@@ -267,12 +267,20 @@ function totalLines({ hunt, reached }: Summary): readonly SummaryLine[] {
   ];
 }
 
+/** Says so if a hunt has had no chance to show further bugs. One on real nodes lists its untried pairs for that. */
+function describeHiddenBugs(summary: Summary): string | undefined {
+  if (summary.has_ended_at_find)
+    return "The hunt has ended at its first find. To look for other bugs, hunt again with `--keep-going`.";
+
+  const isBlocked = summary.reached === null && hasNewViolation(summary) && summary.counts.valid === undefined;
+  return isBlocked ? "No run was valid, and one bug can hide another. Test again after each fix." : undefined;
+}
+
 /** What the runs have left out, with the advice for the most valuable things that no valid run has tested. */
 export function uncoveredLines(summary: Summary): readonly SummaryLine[] {
   const { reached, not_tested: entries } = summary;
-  const earlyEnd = "The hunt has ended at its first find. To look for other bugs, hunt again with `--keep-going`.";
   const ofReach = [
-    ...(summary.has_ended_at_find ? prose("other bugs", earlyEnd) : []),
+    ...prose("other bugs", describeHiddenBugs(summary)),
     ...(reached === null ? [] : unreachedLines(reached)),
   ];
   if (entries.length === 0) return ofReach;

@@ -62,7 +62,7 @@ test(
     });
 
     // The checks of the very trial that did the damage must have seen it, and no later comparison.
-    const find = (hunt as unknown as Summary).finds?.[0]?.directory ?? expect.fail("the find has no folder");
+    const find = (hunt as unknown as Summary).finds[0]?.directory ?? expect.fail("the find has no folder");
     expect(eventsAfterOrderlyStop(find)).toEqual(["live-violation", "trial-end"]);
 
     // The hunt has done the work of this command, which therefore only tells its result.

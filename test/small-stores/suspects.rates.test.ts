@@ -12,9 +12,7 @@ measureRate("a hunt reports a store that never accepts a write again", async (se
   const ended = await minosOnSmallStore(["hunt", "--json", ...asLocalProcess("read_only_for_good"), ...untilStuck]);
 
   const { finds, suspects } = documentOf(ended) as unknown as Summary;
-  const isReported = [...(finds ?? []), ...suspects.groups].some(({ summary }) =>
-    summary.includes("the segment is full"),
-  );
+  const isReported = [...finds, ...suspects.groups].some(({ summary }) => summary.includes("the segment is full"));
   if (isReported) expect(ended.code, ended.err).toBeGreaterThan(0);
   return isReported;
 });

@@ -21,7 +21,7 @@ async function huntPlantedBug(variant: string, families: string, seed: string) {
   const options = `--runs 1 --speed 1 --nemesis ${families} --time-limit 25s --recovery-bound 8s --seed ${seed} --json`;
   const summary = documentOf(await project.minos(onLocalNode("hunt", "late_damage", options), { VARIANT: variant }));
   const { finds, results } = summary as unknown as Summary;
-  const { directory = "", origin, summary: told, note = "" } = finds?.[0] ?? {};
+  const { directory = "", origin, summary: told, note = "" } = finds[0] ?? {};
   const story = `${told} ${note}`;
   if (directory === "") return null;
 

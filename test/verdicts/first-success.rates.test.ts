@@ -18,7 +18,7 @@ measureRate("a plain hunt finds the loss before a queue's first dequeue", async 
   expect(finds).toHaveLength(1);
   const shrunk = await project.minos([
     "shrink",
-    finds?.[0]?.directory ?? "",
+    finds[0]?.directory ?? "",
     "--allow-code",
     "--budget",
     "60s",
