@@ -79,7 +79,7 @@ type Placement = Omit<Area, "height">;
 const bottomOf = ({ y, height }: Area): number => y + height;
 
 function paragraph(text: string, placement: Placement): Paragraph {
-  const lines = wrapped(text, placement.width, proseStyle, 6);
+  const lines = wrapped(breakable(text, placement.width), placement.width, proseStyle, 9);
   return { ...placement, lines, height: lines.length * linePx };
 }
 
