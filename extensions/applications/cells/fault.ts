@@ -90,8 +90,7 @@ class CellsAction implements Action {
     try {
       await untilIdle(bench);
       await hits.begin();
-      const variants = cells && [...new Map(cells.map(({ variant }) => [JSON.stringify(variant), variant])).values()];
-      this.#ways = await learnWays(bench, variants);
+      this.#ways = await learnWays(bench, cells);
       if (this.#ways.length === 0) throw new CellsStopped("Minos saw no step of a healthy id");
 
       const waitMs = system.functions.includes("settled") ? Math.min(settledWaitMs, bench.boundMs) : bench.boundMs;

@@ -12,7 +12,7 @@ import {
   type Variant,
   type WayStep,
 } from "./cell.js";
-import type { Symptom } from "./events.js";
+import type { CellFind, Symptom } from "./events.js";
 
 const maxKindLength = 90;
 
@@ -82,6 +82,10 @@ export function storyOf(symptom: Symptom, cell: Cell, crashWindow: readonly WayS
   const example = cell.hits.some(({ how }) => isKill(how)) ? "" : `, as when ${conditionOf(cell)}`;
   return `If ${window}${load}${example}, ${outcomeOf(symptom)}`;
 }
+
+/** The story of a find with its counts, as a sentence. */
+export const describeFind = ({ story, is_confirmed: isConfirmed, failures, repeats }: CellFind): string =>
+  `${story} (${isConfirmed ? `${failures} of ${repeats}` : "not confirmed"}).`;
 
 /** Tells the finds of an application apart. */
 export function siteOf(

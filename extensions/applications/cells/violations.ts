@@ -3,7 +3,7 @@
 import { groupBy, maxShown, unknownReason, type UnknownReason, type Violation } from "../../../checker/index.js";
 import type { IdFailure, IdVerdicts } from "../effects/checker.js";
 import type { CellFind, Matrix } from "./events.js";
-import { stepsOfExperiment } from "./story.js";
+import { describeFind, stepsOfExperiment } from "./story.js";
 
 /** The `kind` of the experiments that are cells. */
 export const experimentKind = "cell";
@@ -26,7 +26,7 @@ function failureOf(find: CellFind, verdicts: IdVerdicts): readonly IdFailure[] {
     steps: stepsOfExperiment(symptom, cell),
     measured: { failures, trials: repeats },
   };
-  const message = `${story}${find.is_confirmed ? ` (${failures} of ${repeats})` : ""}. ${violation.message}`;
+  const message = `${describeFind(find)} ${violation.message}`;
   const isProven = find.is_confirmed && failure.doubt === undefined;
   const told = { ...violation, message, ...(window && { window }), ...(isProven && { experiment }) };
   return [{ ...failure, explain: () => told }];

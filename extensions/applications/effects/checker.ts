@@ -439,7 +439,9 @@ function check(run: Recorded): CheckerResult {
 
   const overlaps = promise.exclusive === true ? judgeOverlaps(effects.submissions, othersOf(run)) : null;
   violations.push(...(overlaps?.violations ?? []));
-  unknown.push(...(overlaps?.unknown ?? []));
+  // The cells send one id at a time, and leave the promise of exclusion to the other runs of their hunt.
+  const untestedOverlaps = hasCells(othersOf(run)) ? (overlaps?.unknown ?? []) : [];
+  if (untestedOverlaps.length === 0) unknown.push(...(overlaps?.unknown ?? []));
 
   const { missing } = missingAfter(awaited, run, effects);
   const outageMs = effects.calls.length > 0 ? longestOutageMs(othersOf(run)) : null;
@@ -460,6 +462,7 @@ function check(run: Recorded): CheckerResult {
     ...warningsOfIdleNodes(effects),
     ...warningsOfWaits(run),
     ...(overlaps?.warnings ?? []),
+    ...untestedOverlaps.map(() => "the matrix does not test the promise exclusive, which takes a steady load"),
   ];
   return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warnings);
 }

@@ -11,6 +11,7 @@ import {
   type Violation,
   type ViolationClass,
 } from "../../../checker/index.js";
+import { hitLanded } from "../cells/events.js";
 import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
 import { routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
@@ -328,7 +329,8 @@ export class Explainer {
     const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
     const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended ${site}.`;
-    const tries = overtaking === null ? triesOfRefusedId(this.effects, missing.accepted.callNs) : [];
+    const wasHit = hitLanded.in(this.events).some(({ detail }) => String(detail.id) === submission.id);
+    const tries = overtaking === null && !wasHit ? triesOfRefusedId(this.effects, missing.accepted.callNs) : [];
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;

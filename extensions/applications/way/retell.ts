@@ -1,6 +1,8 @@
 // Tells the story of a violation anew if the run has tested an application.
 import { filter, History } from "../../../history/index.js";
 import { PackedHistory, sceneOf, type Story, type StorySources } from "../../../reports/index.js";
+import { matrixIn } from "../cells/events.js";
+import { describeFind } from "../cells/story.js";
 import { effectsModel } from "../effects/checker.js";
 import { effectsIn } from "../effects/submissions.js";
 import { readTracedRequests } from "../requests/traced-requests.js";
@@ -29,6 +31,9 @@ export function withTraffic(story: Story, { run, logs, input }: StorySources): S
 
   const effects = effectsIn(operations, history.others);
   const told = withWayOfId(story, scene, logs, { effects, requests });
+  const find = matrixIn(history.others)?.finds.find(({ site }) => site === violation.window?.site);
+  if (find !== undefined) return { ...told, outcome: [...told.outcome, describeFind(find)] };
+
   // A backlog puts the loss itself in doubt, so it belongs to the outcome, which a confirmed find tells too.
   const ofBacklog = isMissingEffect(scene) ? remarksOnBacklog(effects, requests, history.others) : [];
   const furtherFigures = verdict.violations.slice(1, 1 + maxFurtherFigures).flatMap((further, position) => {

@@ -54,6 +54,11 @@ export class Bench {
     }
   }
 
+  /** Lets a moment pass. Throws CellsStopped. */
+  async pause(): Promise<void> {
+    await this.until(() => false, pollEveryMs);
+  }
+
   /** Resolves when a fresh id is on its way. Throws CellsStopped. */
   async submit(order?: Order): Promise<FollowedId> {
     const { load, context } = this.parts;

@@ -88,7 +88,8 @@ export class FollowedId {
 
 /** A hit that is due. */
 export interface Aim extends Hit {
-  readonly target: FollowedId;
+  /** There are several if one request belongs to several ids with this hit. */
+  readonly targets: readonly FollowedId[];
 }
 
 export class FollowedIds {
@@ -124,6 +125,8 @@ export class FollowedIds {
       const hit = target?.take(exchange, hasRequest, this.nowMs());
       return target === undefined || hit === undefined ? [] : { ...hit, target };
     });
-    return aims[0];
+    const [first] = aims;
+    const targets = aims.filter(({ how }) => how === first?.how).map(({ target }) => target);
+    return first && { step: first.step, how: first.how, targets };
   }
 }

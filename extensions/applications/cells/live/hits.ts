@@ -163,7 +163,9 @@ export class Hits {
     exchange.transaction = request.transaction;
     const ofAnswer = ids.see(exchange, passage.idsOfAnswer, false);
     const aim = asked?.aim ?? ofAnswer;
-    return aim?.target.armed === undefined ? null : this.#breakOf(aim, link, passage, exchange);
+    return aim?.targets.some(({ armed }) => armed !== undefined) === true
+      ? this.#breakOf(aim, link, passage, exchange)
+      : null;
   }
 
   #breakOf(aim: Aim, link: DirectedLink, { kind, ids, errors = [] }: Passage, exchange: Exchange): Break | null {
@@ -199,8 +201,9 @@ export class Hits {
       hasAnswer: true,
     };
     const aim = ids.see(exchange, record.ids, true);
-    // A call through a mock's name may come from a service that gets no faults.
+    // A call may come from a service that gets no faults, and a batch is never refused for good (refused-ids.ts).
     if (aim === undefined || (isKill(aim.how) && !this.options.cluster.nodes.includes(node))) return null;
+    if (aim.how === "refused-for-good" && record.ids.length > 1) return null;
 
     this.#land(aim, exchange, record.ids);
     switch (aim.how) {
@@ -222,22 +225,19 @@ export class Hits {
         return { trouble: "hold", until: control.wait(this.#lastFor(holdMs)) };
       case "refused-long":
       case "refused-for-good":
-        return this.#refuse(aim);
+        for (const { id } of aim.targets) this.#refuse(id, aim.how);
+        return null;
     }
   }
 
   /** The desk refuses the call itself, because it asks for single troubles before it looks at the refused ids. */
-  #refuse({ target, how }: Aim): null {
+  #refuse(id: number, how: Breakage): void {
     const { cluster, control } = this.options;
-    const refusal = outsideServiceOf(cluster)?.desk.refuseId(
-      target.id,
-      how === "refused-long" ? "for-a-while" : "for-good",
-    );
-    if (refusal === undefined) return null;
+    const refusal = outsideServiceOf(cluster)?.desk.refuseId(id, how === "refused-long" ? "for-a-while" : "for-good");
+    if (refusal === undefined) return;
 
     this.#refusals.add(refusal);
     if (how === "refused-long") void control.wait(this.#lastFor(refusalOfIdMs)).then(() => refusal.end());
-    return null;
   }
 
   #lastFor(lengthMs: number): number {
@@ -246,7 +246,7 @@ export class Hits {
   }
 
   /** A kill or a broken connection may harm each id that is at the node. An error harms only the ids of its request. */
-  #land({ target, step, how }: Aim, { node, server }: Exchange, idsOfRequest: readonly number[]): void {
+  #land({ targets, step, how }: Aim, { node, server }: Exchange, idsOfRequest: readonly number[]): void {
     const { ids, recording, isUnderWay } = this.options;
     const breaksConnection = server !== outsideServer && ["request-lost", "answer-lost", "held"].includes(how);
     const isAtNode = (other: FollowedId): boolean => other.node === node && isUnderWay(other);
@@ -254,9 +254,11 @@ export class Hits {
       (other) => idsOfRequest.includes(other.id) || ((isKill(how) || breaksConnection) && isAtNode(other)),
     );
 
-    for (const other of struck) if (other !== target) other.isStruck = true;
-    if (isKill(how)) for (const other of [target, ...struck]) other.node = undefined;
-    target.noteHit(ids.nowMs());
-    recording.record(hitLanded.of({ id: target.id, node, step, how }));
+    for (const other of struck) if (!targets.includes(other)) other.isStruck = true;
+    if (isKill(how)) for (const other of struck) other.node = undefined;
+    for (const target of targets) {
+      target.noteHit(ids.nowMs());
+      recording.record(hitLanded.of({ id: target.id, node, step, how }));
+    }
   }
 }

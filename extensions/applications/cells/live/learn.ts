@@ -1,8 +1,9 @@
 // Sends healthy ids through the relays, and learns their ways (../matrix/ways.ts).
 //
 //   the backlog ends ─► a burst finds the connections that were reset ─► single ids teach Minos the keys ─► the sample
-import { nameOfStep, type Variant } from "../cell.js";
-import { waysOf, type UsualWay } from "../matrix/ways.js";
+import { createRandom } from "../../../../common/index.js";
+import { nameOfStep, type Cell } from "../cell.js";
+import { minIdsOfStep, waysOf, type UsualWay } from "../matrix/ways.js";
 import type { Bench } from "./bench.js";
 import type { FollowedId } from "./followed-ids.js";
 
@@ -13,7 +14,6 @@ const burstSize = 4;
 const singles = { min: 3, withoutNews: 2, max: 10, maxMs: 12_000 };
 /** A branch that every tenth id takes shows in the whole sample. A slow application gets a smaller one. */
 const sample = { min: 8, max: 30, maxMs: 9_000, underWay: 3 };
-const idsOfListedVariant = 3;
 /** An id has ended its way when no step has named it for this long. */
 const quietMs = { single: 120, sample: 600 };
 
@@ -40,7 +40,9 @@ async function untilReconnected(bench: Bench): Promise<boolean> {
   const accepted: FollowedId[] = [];
 
   for (let patienceMs = 1_000; bench.nowMs() < giveUpMs; patienceMs *= 2) {
-    const burst = await Promise.all(Array.from({ length: burstSize }, () => bench.submitAndWait()));
+    const burst = await Promise.all(
+      Array.from({ length: accepted.length === 0 ? burstSize : 1 }, () => bench.submitAndWait()),
+    );
     accepted.push(...burst.filter(({ outcome }) => outcome === "ok"));
     if (await untilAtMost(bench, accepted.length - 1, accepted, patienceMs)) {
       await untilAtMost(bench, 0, accepted, 2_000);
@@ -67,20 +69,26 @@ async function teachKeys(bench: Bench): Promise<void> {
   }
 }
 
-/** The ways of the application. With `variants`, the sample has only a few ids of each. Empty if no id gets through. */
-export async function learnWays(
-  bench: Bench,
-  variants?: readonly (Variant | undefined)[],
-): Promise<readonly UsualWay[]> {
+/** Whether the sample shows a listed cell's first step often enough to make it a step of a way. */
+const showsStepOf = ({ hits: [hit] }: Cell, sent: readonly FollowedId[]): boolean =>
+  sent.filter((followed) => hit !== undefined && followed.hasTaken(hit.step)).length >= minIdsOfStep;
+
+/** The ways of the application, or none if no id gets through. With `listed` cells, the sample ends when it has their steps. */
+export async function learnWays(bench: Bench, listed?: readonly Cell[]): Promise<readonly UsualWay[]> {
   if (!(await untilReconnected(bench))) return [];
   await teachKeys(bench);
 
-  const ofVariants = variants?.flatMap((variant) => Array.from({ length: idsOfListedVariant }, () => variant)) ?? [];
-  const size = variants === undefined ? sample.max : Math.max(sample.min, ofVariants.length);
+  const random = createRandom(0, "sample");
   const giveUpMs = bench.nowMs() + sample.maxMs;
   const sent: FollowedId[] = [];
-  while (sent.length < size && (sent.length < Math.max(sample.min, ofVariants.length) || bench.nowMs() < giveUpMs)) {
-    sent.push(await bench.submitAndWait({ variant: ofVariants[sent.length] }));
+  while (sent.length < sample.max) {
+    const unseen = listed?.filter((cell) => !showsStepOf(cell, sent));
+    const hasEnough = unseen === undefined ? bench.nowMs() >= giveUpMs : unseen.length === 0;
+    if (sent.length >= sample.min && hasEnough) break;
+
+    // The numbers of rows would run in step with consecutive ids, and a branch that they decide would seem to follow from the id.
+    const variant = unseen?.[sent.length % unseen.length]?.variant;
+    sent.push(await bench.submitAndWait({ variant, skips: random.integer(0, 1) }));
     // A quick application gets its ids one by one, so that none is taken for another.
     if (!(await untilAtMost(bench, 0, sent, 150)))
       await untilAtMost(bench, sample.underWay - 1, sent, sample.maxMs / 3);

@@ -16,6 +16,8 @@ const neverSent = { outcome: "fail", output: null, error: null, attempts: 0, sys
 export interface Order {
   readonly cell?: Cell;
   readonly variant?: Variant | undefined;
+  /** How many ids are left out before this one. */
+  readonly skips?: number;
 }
 
 interface OpenOrder extends Order {
@@ -76,7 +78,8 @@ export class CellLoad implements Generator {
       const earlier = this.ids.get(id);
       if (earlier !== undefined) return this.#sent(earlier, step);
 
-      if (draws < maxDraws && !isOfVariant(order.cell?.variant ?? order.variant, id, key)) {
+      const fits = draws > (order.skips ?? 0) && isOfVariant(order.cell?.variant ?? order.variant, id, key);
+      if (!fits && draws < maxDraws) {
         // The id is never sent, so the workload must forget it, as it does after a refusal.
         this.load.update({ nowMs: context.nowMs, operation, reply: neverSent });
         continue;

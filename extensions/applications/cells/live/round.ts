@@ -2,13 +2,14 @@
 //
 //   id ─► hit ─► control ─► id ─► hit ─► control ─► … ─► the wait ─► the checker judges each id
 //
-// A control is an id without a hit. When it has got through, the application works again, and the next cell may begin. The
-// kills come first. Their leases then run out during the other cells, and no restart repairs what an error has left behind.
-import { isKill, isOfVariant, isSameStep, outsideServer, type Cell } from "../cell.js";
+// A control is an id without a hit. When it has got through, the application works again, and the next
+// cell may begin. cell-queue.ts orders the cells, and lets several share a control if the way is slow.
+import { isOfVariant, isSameStep } from "../cell.js";
 import type { Attempt, PlacedCell } from "../matrix/attempts.js";
 import { durationMsOf, goalsOf, type UsualWay } from "../matrix/ways.js";
 import type { IdVerdicts } from "../../effects/checker.js";
 import type { Bench } from "./bench.js";
+import { beginsWithKill, CellQueue, type Pace } from "./cell-queue.js";
 import type { FollowedId } from "./followed-ids.js";
 import type { Hits } from "./hits.js";
 
@@ -24,8 +25,7 @@ export interface RoundOptions {
   readonly bench: Bench;
   readonly hits: Hits;
   readonly ways: readonly UsualWay[];
-  /** No cell begins after this time. If there is too little until then, several cells share a control. */
-  readonly untilMs: number;
+  readonly pace: Pace;
 }
 
 export interface RoundResult {
@@ -36,32 +36,14 @@ export interface RoundResult {
   readonly isBlocked: boolean;
 }
 
-/** So many cells share a control at most. */
-const maxWidth = 4;
-/** The kills get at most this share of a round's time, if other cells wait. */
-const shareOfKills = 0.6;
 /** A cell whose hit has not landed gets further ids: these many, or more if only some ids take its step. */
-const tries = { usual: 2, max: 10 };
+const tries = { usual: 2, max: 16 };
 /** So many controls must fail before the application counts as blocked, since a hit may have lost a single one. */
 const maxControls = 3;
 const minPatienceMs = 1_500;
 /** An id whose steps have paused for this long has left its node, or has ended its way. */
 const quietMs = { beforeControl: 20, atEnd: 150 };
 const loadBeside = { maxUnderWay: 8, forgetAfterMs: 3_000 };
-
-/** The order of the cells. Each sort of hit may harm the recoveries of the later ones, but hardly those of the earlier ones. */
-function rankOf({ hits }: Cell): number {
-  const ranks = hits.map(({ step, how }) => {
-    if (isKill(how)) return 0;
-    if (how === "refused-for-good") return 5;
-    if (how === "refused-long") return 3;
-    if (how === "held") return 1;
-    return step.server !== outsideServer && (how === "request-lost" || how === "answer-lost") ? 2 : 4;
-  });
-  return Math.min(...ranks);
-}
-
-const hasKill = ({ cell }: PlacedCell): boolean => rankOf(cell) === 0;
 
 /** Whether an id has got through the application since its latest hit. */
 export const hasArrived = (followed: FollowedId, ways: readonly UsualWay[]): boolean =>
@@ -86,42 +68,28 @@ export class Round {
 
   /** Sends the cells, and waits for their effects. Throws CellsStopped. */
   async perform(cells: readonly PlacedCell[]): Promise<RoundResult> {
-    const { bench, untilMs } = this.options;
-    const queue = cells
-      .map((placed) => ({ ...placed }))
-      .toSorted((first, second) => rankOf(first.cell) - rankOf(second.cell));
-    const killsEndMs = bench.nowMs() + (queue.every(hasKill) ? 1 : shareOfKills) * (untilMs - bench.nowMs());
-    const postponed: PlacedCell[] = [];
+    const { bench, pace } = this.options;
+    const queue = new CellQueue(cells, pace, bench.nowMs());
 
-    while (queue.length > 0 && bench.nowMs() < untilMs) {
-      const batch = queue.splice(0, this.#widthFor(queue));
-      if (batch.some(hasKill) && bench.nowMs() > killsEndMs) {
-        postponed.push(...batch);
+    for (;;) {
+      const batch = queue.take(bench.nowMs(), this.#cellMs);
+      if (batch === null) break;
+      if (batch.length === 0) {
+        await bench.pause();
         continue;
       }
 
       const sent = await this.#sendBatch(batch);
       const missed = batch.filter((_, index) => sent[index]?.followed.hitTimesMs.length === 0);
-      queue.unshift(...missed.filter((placed) => this.#mayTryAgain(placed)));
-      if (sent.some(({ hasBlocked }) => hasBlocked))
-        return { sent: this.#sent, left: [...postponed, ...queue], isBlocked: true };
+      for (const placed of missed) if (this.#mayTryAgain(placed)) queue.putBack(placed);
+      if (sent.some(({ hasBlocked }) => hasBlocked)) return { sent: this.#sent, left: queue.left, isBlocked: true };
     }
 
     await this.#untilSecondHits();
     // The load makes its resubmits only when it is asked for a fresh id.
     if (this.#sent.some(({ followed }) => followed.outcome !== "ok")) await bench.submitAndWait();
     await bench.awaitEffects();
-    return { sent: this.#sent, left: [...postponed, ...queue], isBlocked: false };
-  }
-
-  #widthFor(queue: readonly PlacedCell[]): number {
-    const { bench, untilMs } = this.options;
-    const [next] = queue;
-    if (next === undefined || hasKill(next) || this.#triesByCell.has(next)) return 1;
-
-    const needed = Math.ceil((queue.length * this.#cellMs) / (untilMs - bench.nowMs()));
-    const alikeCount = queue.filter(({ cell }) => rankOf(cell) === rankOf(next.cell)).length;
-    return Math.max(1, Math.min(needed, maxWidth, alikeCount));
+    return { sent: this.#sent, left: queue.left, isBlocked: false };
   }
 
   #usualStepOf({ cell, way }: PlacedCell) {
@@ -134,7 +102,7 @@ export class Round {
     this.#triesByCell.set(placed, count);
 
     const share = this.#usualStepOf(placed)?.share ?? 1;
-    return count < Math.min(tries.max, tries.usual / share ** 1.5);
+    return count < Math.min(tries.max, tries.usual / share ** 2);
   }
 
   async #sendBatch(batch: readonly PlacedCell[]): Promise<readonly SentCell[]> {
@@ -142,17 +110,21 @@ export class Round {
     const beganMs = bench.nowMs();
     const isUnderLoad = batch.some(({ cell }) => cell.under_load === true);
     const firstBeside = this.#beside.length;
+    // A kill would strike the other ids of its batch, so those go one after the other.
+    const isInTurn = batch.some(beginsWithKill);
 
     const sent: SentCell[] = [];
     for (const placed of batch) {
       if (isUnderLoad) await this.#addLoad();
       const followed = await bench.submit({ cell: placed.cell });
-      followed.isStruck = batch.length > 1;
-      sent.push({ ...placed, followed, bystanders: [], hasBlocked: false });
+      const cell = { ...placed, followed, bystanders: [], hasBlocked: false };
+      followed.isStruck = batch.length > 1 && !isInTurn;
+      sent.push(cell);
+      if (isUnderLoad) await this.#addLoad();
+      if (isInTurn) await this.#untilFirstHit(cell);
     }
-    if (isUnderLoad) await this.#addLoad();
 
-    await Promise.all(sent.map((cell) => this.#untilFirstHit(cell)));
+    if (!isInTurn) await Promise.all(sent.map((cell) => this.#untilFirstHit(cell)));
     const landed = sent.filter(({ followed }) => followed.hitTimesMs.length > 0);
     this.#sent.push(...landed);
     // An id that has gone its way without a hit is as good as a control.
@@ -164,7 +136,8 @@ export class Round {
       cell.bystanders.push(...this.#beside.slice(firstBeside), ...controls);
       cell.hasBlocked = isBlocked;
     }
-    if (!batch.some(hasKill)) this.#cellMs += (Math.min(bench.nowMs() - beganMs, 3 * this.#cellMs) - this.#cellMs) / 4;
+    if (batch.length === 1 && !isInTurn)
+      this.#cellMs += (Math.min(bench.nowMs() - beganMs, 3 * this.#cellMs) - this.#cellMs) / 4;
     return sent.map((cell) => ({ ...cell, hasBlocked: isBlocked }));
   }
 
@@ -187,7 +160,7 @@ export class Round {
     const isQuietFor = (ms: number): boolean => bench.nowMs() - followed.seenMs >= ms;
     const hasPassed = (): boolean => lastStep !== undefined && followed.hasTaken(lastStep) && isQuietFor(quietMs.atEnd);
     const isRefused = (): boolean => followed.outcome === "fail";
-    await bench.until(() => hasLanded() || hasPassed() || isRefused(), 2 * minPatienceMs + maxWidth * this.#wayMs);
+    await bench.until(() => hasLanded() || hasPassed() || isRefused(), 2 * minPatienceMs + 4 * this.#wayMs);
 
     if (hasLanded()) await bench.until(() => isQuietFor(quietMs.beforeControl) && followed.outcome !== undefined, 300);
     else followed.armed = undefined;
@@ -207,6 +180,10 @@ export class Round {
 
       const patienceMs = control.outcome === "ok" ? acceptedCount * (minPatienceMs + 2 * this.#wayMs) : 200;
       if (await bench.until(works, patienceMs)) return { controls, isBlocked: false };
+
+      // A control may have taken a way that the sample has not shown.
+      const hasEffect = control.outcome === "ok" && !(await bench.missingIds()).has(control.id);
+      if (hasEffect) return { controls, isBlocked: false };
     }
 
     await bench.until(() => works() || hits.isCalm, Infinity);

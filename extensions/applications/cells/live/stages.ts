@@ -3,17 +3,19 @@
 //   learn ─► the first depth ─► confirm ─► the recoveries ─► confirm ─► under load ─► confirm
 //
 // Each of these is a round (round.ts). A stage begins only if there is time to confirm what it may find, and it stops
-// sending cells when only that time is left.
+// sending cells when only that time is left. If the waits are long, the first repeats share theirs with the recoveries.
 import { plural } from "../../../../common/index.js";
 import { interimNote, type Recording } from "../../../../run/index.js";
 import { keyOfCell, type Cell } from "../cell.js";
-import { matrixJudged, type CellFind, type CellResult, type Matrix } from "../events.js";
+import { matrixJudged, type CellResult, type Matrix } from "../events.js";
 import { judgeCells, type JudgedCell, type PlacedCell } from "../matrix/attempts.js";
 import { byUrgency, cellsUnderLoad, firstHitsOf, secondHitsOf } from "../matrix/cells-of-ways.js";
 import { findsOf, repeatsOf } from "../matrix/finds.js";
 import { ListedCells } from "../matrix/listed.js";
 import type { UsualWay } from "../matrix/ways.js";
+import { describeFind } from "../story.js";
 import { CellsStopped, type Bench } from "./bench.js";
+import type { Pace } from "./cell-queue.js";
 import type { Hits } from "./hits.js";
 import { attemptOf, Round, type SentCell } from "./round.js";
 
@@ -32,12 +34,16 @@ export interface StagesOptions {
 
 /** The repeats of a few finds take about this long to send. */
 const repeatsMs = 15_000;
-/** However long the waits are, the first depth gets this share of the time. */
-const minShareOfFirstDepth = 0.45;
+/** The first depth hurries to be sent within the share `target` of the time, and gets `min` however long the waits are. */
+const shareOfFirstDepth = { target: 0.3, min: 0.45 };
+/** The second hits take about this long to send. */
+const secondDepthMs = 40_000;
 /** A later stage is not worth its wait if it has less time than this. */
 const minStageMs = 8_000;
 /** Repeats may show that a find had the wrong cell, which takes a further round. */
 const maxRoundsOfRepeats = 3;
+
+const paceUntil = (untilMs: number): Pace => ({ untilMs, targetMs: untilMs });
 
 function resultOf({ cell, way, outcome, attempts, failures }: JudgedCell): CellResult {
   const symptom = outcome === "failed" ? failures[0]?.symptom : undefined;
@@ -52,7 +58,7 @@ export class Stages {
   #results: readonly JudgedCell[] = [];
   #listed: ListedCells | undefined;
   #waitMs: number;
-  readonly #toldFinds = new Set<string>();
+  readonly #toldLines = new Set<string>();
 
   constructor(private readonly options: StagesOptions) {
     this.#waitMs = options.waitMs;
@@ -68,17 +74,33 @@ export class Stages {
     const { urgent, later } = byUrgency(singles, ways);
     this.#cells.push(...(depth > 1 ? singles : urgent));
 
-    const leastMs = bench.nowMs() + minShareOfFirstDepth * (endMs - bench.nowMs());
-    const left = await this.#stage(urgent, Math.max(leastMs, this.#lastStartMs()));
-    if (depth === 1) return this.#stageIfTime(left);
+    const afterShare = (share: number): number => bench.nowMs() + share * (endMs - bench.nowMs());
+    const untilMs = Math.max(afterShare(shareOfFirstDepth.min), this.#lastStartMs());
+    const targetMs = depth > 1 ? afterShare(shareOfFirstDepth.target) : untilMs;
+    const left = await this.#rounds(urgent, { untilMs, targetMs });
+    if (depth === 1) {
+      await this.#confirm();
+      return this.#stage(left);
+    }
 
+    const spareMs = this.#lastStartMs() - bench.nowMs() - repeatsMs;
+    const mustShareWait = spareMs >= minStageMs && spareMs < this.#waitMs + secondDepthMs;
+    if (!mustShareWait) await this.#confirm();
+    await this.#stage([
+      ...(mustShareWait ? repeatsOf(this.#results, ways) : []),
+      ...left,
+      ...secondHitsOf(this.#results, ways),
+    ]);
+
+    const missed = secondHitsOf(this.#results, ways).filter(({ cell }) => !this.#wasTested(cell));
     const holds = later.filter(({ cell }) => cell.hits.some(({ how }) => how === "held"));
-    await this.#stageIfTime([...left, ...secondHitsOf(this.#results, ways)]);
-    await this.#stageIfTime([
+    await this.#stage([
+      ...missed,
       ...later.filter((placed) => !holds.includes(placed)),
       ...cellsUnderLoad(this.#results, ways),
     ]);
-    await this.#stageIfTime(holds);
+    await this.#stage(holds);
+    this.#judge();
   }
 
   /** Tries these cells, and no others unless their steps are gone. Throws CellsStopped. */
@@ -87,8 +109,8 @@ export class Stages {
     this.#listed = listed;
 
     let next = listed.first();
-    for (let count = 0; count === 0 || (count < maxRoundsOfRepeats && next.length > 0); count += 1) {
-      await this.#rounds(next, this.options.endMs);
+    for (let count = 0; count === 0 || (count <= maxRoundsOfRepeats && next.length > 0); count += 1) {
+      await this.#rounds(next, paceUntil(this.options.endMs));
       next = listed.next(this.#results);
     }
   }
@@ -98,34 +120,37 @@ export class Stages {
     return this.options.endMs - 2 * this.#waitMs - repeatsMs;
   }
 
-  async #stageIfTime(cells: readonly PlacedCell[]): Promise<void> {
-    const { bench } = this.options;
-    this.#cells.push(...cells);
-    if (cells.length > 0 && this.#lastStartMs() - bench.nowMs() >= minStageMs)
-      await this.#stage(cells, this.#lastStartMs());
+  #wasTested(cell: Cell): boolean {
+    return this.#results.some(
+      (result) => result.outcome !== "not-tested" && keyOfCell(result.cell) === keyOfCell(cell),
+    );
   }
 
-  /** Tries the cells, and confirms their failures. Returns those for which no time was left. */
-  async #stage(cells: readonly PlacedCell[], untilMs: number): Promise<readonly PlacedCell[]> {
-    const { bench, ways, endMs } = this.options;
-    const left = await this.#rounds(cells, untilMs);
+  /** Tries the cells and confirms their failures, if there is time for both. */
+  async #stage(cells: readonly PlacedCell[]): Promise<void> {
+    this.#cells.push(...cells);
+    if (cells.length === 0 || this.#lastStartMs() - this.options.bench.nowMs() < minStageMs) return;
 
+    await this.#rounds(cells, paceUntil(this.#lastStartMs()));
+    await this.#confirm();
+  }
+
+  /** A find without its repeats is worth little, so their first round takes place even after the end. */
+  async #confirm(): Promise<void> {
+    const { bench, ways, endMs } = this.options;
     for (let count = 0; count < maxRoundsOfRepeats; count += 1) {
       const repeats = repeatsOf(this.#results, ways);
-      if (repeats.length === 0 || (count > 0 && bench.nowMs() + this.#waitMs > endMs)) break;
-
-      // A find without its repeats is worth little, so they may take some time beyond the end.
-      await this.#rounds(repeats, Math.max(endMs - this.#waitMs, bench.nowMs() + 3 * repeatsMs));
+      if (repeats.length === 0 || (count > 0 && bench.nowMs() + this.#waitMs > endMs)) return;
+      await this.#rounds(repeats, paceUntil(endMs));
     }
-    return left;
   }
 
   /** Makes a round, and after each blockage another one. Returns the cells for which no time was left. */
-  async #rounds(cells: readonly PlacedCell[], untilMs: number): Promise<readonly PlacedCell[]> {
+  async #rounds(cells: readonly PlacedCell[], pace: Pace): Promise<readonly PlacedCell[]> {
     const { bench, hits, ways, repair } = this.options;
     this.#cells.push(...cells.map(({ cell, way }) => ({ cell, way })));
-    const { sent, left, isBlocked } = await new Round({ bench, hits, ways, untilMs }).perform(cells);
-    this.#waitMs = Math.max(this.#waitMs, bench.lastWaitMs);
+    const { sent, left, isBlocked } = await new Round({ bench, hits, ways, pace }).perform(cells);
+    this.#waitMs = Math.max(this.options.waitMs, bench.lastWaitMs);
 
     // A blockage has also stopped the recoveries of the earlier cells, which therefore tell nothing.
     const verdicts = bench.verdicts();
@@ -141,10 +166,10 @@ export class Stages {
 
     // The other cells at that server are likely to block the application too, and each would cost a whole bound.
     const guilty = sent.flatMap(({ hasBlocked, cell }) => (hasBlocked ? cell : []));
-    const isRepeat = ({ cell }: PlacedCell): boolean => guilty.some((other) => keyOfCell(other) === keyOfCell(cell));
     const isAlike = ({ cell }: PlacedCell): boolean => guilty.some((other) => sortOf(other) === sortOf(cell));
-    const rest = [...sent.filter(isCutOff), ...left].filter((placed) => isRepeat(placed) || !isAlike(placed));
-    return rest.length > 0 && bench.nowMs() < untilMs ? this.#rounds(rest, untilMs) : rest;
+    const rest = [...sent.filter(isCutOff), ...left].filter((placed) => placed.isRepeat === true || !isAlike(placed));
+    const hasTime = bench.nowMs() < (rest.some((placed) => placed.isRepeat) ? this.options.endMs : pace.untilMs);
+    return rest.length > 0 && hasTime ? this.#rounds(rest, pace) : rest;
   }
 
   #judge(): void {
@@ -173,13 +198,11 @@ export class Stages {
     const { recording } = this.options;
     const testedCount = results.filter(({ outcome }) => outcome !== "not-tested").length;
     const failedCount = results.filter(({ outcome }) => outcome === "failed").length;
-    recording.note(`${interimNote}${testedCount} of ${plural(results.length, "cell")} tested, ${failedCount} failed`);
+    const counts = `${testedCount} of ${plural(results.length, "cell")} tested, ${failedCount} failed`;
 
-    const lineOf = ({ story, is_confirmed: isConfirmed, failures, repeats }: CellFind): string =>
-      `${story} (${isConfirmed ? `${failures} of ${repeats}` : "not confirmed yet"})`;
-    for (const line of finds.map(lineOf)) {
-      if (!this.#toldFinds.has(line)) recording.note(`${interimNote}${line}`);
-      this.#toldFinds.add(line);
+    for (const line of [counts, ...finds.map(describeFind)]) {
+      if (!this.#toldLines.has(line)) recording.note(`${interimNote}${line}`);
+      this.#toldLines.add(line);
     }
   }
 }

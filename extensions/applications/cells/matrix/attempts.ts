@@ -9,6 +9,8 @@ export interface PlacedCell {
   readonly cell: Cell;
   /** The position of its way. */
   readonly way: number;
+  /** Set if the cell has had an id before, or is listed in the plan. It then gets one however late it is. */
+  readonly isRepeat?: true;
   /** For a second hit, how long after the first its step has come. */
   readonly secondAfterMs?: number | undefined;
 }

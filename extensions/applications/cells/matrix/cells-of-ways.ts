@@ -11,11 +11,11 @@ import {
   nameOfStep,
   outsideServer,
   type Breakage,
-  type Cell,
   type Hit,
+  type WayStep,
 } from "../cell.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
-import { stepsOfCaller, type TakenStep, type UsualWay } from "./ways.js";
+import { goalsOf, stepsOfCaller, type TakenStep, type UsualWay } from "./ways.js";
 
 const ofEffects: readonly Breakage[] = ["answer-lost", "failed-after", "held", "refused-long", "refused-for-good"];
 const errors: readonly Breakage[] = ["error-answer", "other-error"];
@@ -33,7 +33,7 @@ function breakagesOf(taken: TakenStep, steps: readonly TakenStep[]): readonly Br
   return [
     ...atRequest,
     ...(step.server === outsideServer ? ofCall : atAnswer.filter(() => hasAnswer)),
-    ...(hasRequest && (persists || taken === ofCaller[0]) ? (["killed-before"] as const) : []),
+    ...(hasRequest && persists ? (["killed-before"] as const) : []),
     ...(hasAnswer && next?.hasRequest !== true ? (["killed-after"] as const) : []),
   ];
 }
@@ -46,6 +46,18 @@ export const firstHitsOf = (ways: readonly UsualWay[]): readonly PlacedCell[] =>
   ways.flatMap(({ steps, variant }, way) =>
     hitsOn(steps).map((hit) => ({ way, cell: { hits: [hit], ...(variant && { variant }) } })),
   );
+
+/** So many steps that persist something follow the effect, until an application has noted it and has told its queue. */
+const stepsToNoteEffect = 2;
+
+/** Whether a step only tidies up, as a job queue does with many requests. The last one stands for them all. */
+function isTidyingUp(step: WayStep, way: UsualWay): boolean {
+  const lastGoal = goalsOf(way).at(-1);
+  const later = way.steps.slice(lastGoal === undefined ? Infinity : way.steps.indexOf(lastGoal) + 1);
+  const position = later.findIndex((usual) => usual.step === step);
+  const isAfterNote = later.slice(0, position).filter(({ persists }) => persists).length >= stepsToNoteEffect;
+  return position >= 0 && position < later.length - 1 && isAfterNote && step.server !== outsideServer;
+}
 
 /**
  * Splits the single hits into those that come first, and those that can wait. A hold of a request shows little that a kill
@@ -62,7 +74,13 @@ export function byUrgency(cells: readonly PlacedCell[], ways: readonly UsualWay[
 
       const isNew = !seen.has(key);
       seen.add(key);
-      return isNew && (how !== "held" || step.server === outsideServer);
+      const usualWay = ways[way];
+      return (
+        isNew &&
+        usualWay !== undefined &&
+        !isTidyingUp(step, usualWay) &&
+        (how !== "held" || step.server === outsideServer)
+      );
     });
 
   const { urgent = [], later = [] } = Object.groupBy(cells, (placed) => (isUrgent(placed) ? "urgent" : "later"));
@@ -142,19 +160,10 @@ export const cellsUnderLoad = (results: readonly JudgedCell[], ways: readonly Us
     return way === 0 && outcome === "passed" && suits && persists ? { way, cell: { ...cell, under_load: true } } : [];
   });
 
-/** What stands in for a cell whose step is gone: each step of its caller, broken in the same way or the most similar one. */
-export function widened({ hits, ...circumstances }: Cell, ways: readonly UsualWay[]): readonly PlacedCell[] {
-  const [hit] = hits;
-  if (hit === undefined) return [];
-
-  const ofCaller = firstHitsOf(ways).filter(({ cell }) => cell.hits[0]?.step.caller === hit.step.caller);
-  const isAlike = ({ how }: Hit): boolean => (isKill(hit.how) ? isKill(how) : how === hit.how);
-  const alike = ofCaller.filter(({ cell }) => cell.hits.every(isAlike));
-  const chosen = alike.length > 0 ? alike : ofCaller.filter(({ cell }) => cell.hits.every(({ how }) => isBrief(how)));
-
-  const { urgent, later } = byUrgency(chosen, ways);
-  return (hit.how === "held" ? [...urgent, ...later] : urgent).map(({ way, cell }) => ({
-    way,
-    cell: { ...cell, ...(circumstances.under_load && { under_load: true }) },
-  }));
+/** The cells whose last hits break this caller in this way or, if there are none, in any brief way. */
+export function likeHit(cells: readonly PlacedCell[], { step, how }: Hit): readonly PlacedCell[] {
+  const having = (holds: (last: Breakage) => boolean): readonly PlacedCell[] =>
+    cells.filter(({ cell }) => cell.hits.slice(-1).some((last) => last.step.caller === step.caller && holds(last.how)));
+  const alike = having((last) => (isKill(how) ? isKill(last) : last === how));
+  return alike.length > 0 ? alike : having(isBrief);
 }

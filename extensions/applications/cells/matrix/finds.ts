@@ -123,6 +123,11 @@ export function repeatsOf(results: readonly JudgedCell[], ways: readonly UsualWa
       (result) => result !== chosen && isDoubtful(result) && !result.failures.some(({ hasBlocked }) => hasBlocked),
     );
     const ofChosen = chosen === undefined ? [] : Array.from({ length: lackingRepeatsOf(chosen) }, () => chosen);
-    return [...ofChosen, ...doubtful];
+    return [...ofChosen, ...doubtful].map(({ cell, way, attempts: [first] }) => ({
+      cell,
+      way,
+      secondAfterMs: first?.secondAfterMs,
+      isRepeat: true as const,
+    }));
   });
 }

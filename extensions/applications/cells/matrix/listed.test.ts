@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Cell } from "../cell.js";
-import { attemptsUnder, hit, lost, ordersWays, steps, type Flaw } from "../testing/made-up-matrix.js";
+import { attemptsUnder, hit, lost, ordersWays, steps, taken, type Flaw } from "../testing/made-up-matrix.js";
 import { judgeCells, type Attempt, type PlacedCell } from "./attempts.js";
 import { ListedCells } from "./listed.js";
 
@@ -50,4 +50,12 @@ test("a cell does not pass if its caller is gone", () => {
   expect(outcomesOf([{ hits: [hit("relay>db DELETE outbox", "answer-lost")] }], [])).toMatchObject([
     { outcome: "not-tested" },
   ]);
+});
+
+test("a flaw in a recovery is found again after the first step was reworded", () => {
+  const resend = "sweeper>queue LPUSH again";
+  const cell = { hits: [...ofGoneStep.hits, hit("sweeper>queue LPUSH old", "request-lost")] };
+  const flaws: readonly Flaw[] = [[steps.read, ["request-lost"], { after: [taken(resend)] }], losesAt(resend)];
+
+  expect(outcomesOf([cell], flaws)).toMatchObject([{ outcome: "failed", is_widened: true }]);
 });

@@ -2,10 +2,11 @@
 //
 // A fix may reword or remove the step of a cell. Its flaw could then sit at any other step of that caller, so all of these
 // stand in for it. They may also meet a flaw that is not fixed yet, and that one is left to its own cell.
-import { isSameStep, keyOfCell, type Cell } from "../cell.js";
+import { groupBy } from "../../../../checker/index.js";
+import { isSameStep, keyOfCell, type Cell, type Hit } from "../cell.js";
 import type { ListedResult } from "../events.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
-import { widened } from "./cells-of-ways.js";
+import { firstHitsOf, likeHit, secondHitsOf } from "./cells-of-ways.js";
 import { groupFailures } from "./group.js";
 import type { UsualWay } from "./ways.js";
 
@@ -18,9 +19,23 @@ function wayOf({ hits: [hit], variant }: Cell, ways: readonly UsualWay[]): numbe
   return ofVariant >= 0 ? ofVariant : ways.findIndex(hasStep);
 }
 
+/** What stands in for a first hit: each step of its caller, broken alike, and once for all the ways that have it. */
+function standInsFor(hit: Hit, { under_load: isUnderLoad }: Cell, ways: readonly UsualWay[]): readonly PlacedCell[] {
+  const byHits = groupBy(likeHit(firstHitsOf(ways), hit), ({ cell }) => keyOfCell({ hits: cell.hits }));
+  const firsts = [...byHits.values()].flatMap((alike) => alike.slice(0, 1));
+  return firsts.map(({ way, cell }) => ({
+    way,
+    cell: { ...cell, ...(isUnderLoad && { under_load: true }) },
+    isRepeat: true,
+  }));
+}
+
 export class ListedCells {
   /** The stand-ins of each cell whose hits cannot land. */
   readonly #standIns = new Map<Cell, readonly PlacedCell[]>();
+
+  /** The cells with two hits whose stand-ins have yet to break the recoveries. */
+  readonly #lackingSeconds = new Set<Cell>();
 
   constructor(
     private readonly cells: readonly Cell[],
@@ -32,7 +47,7 @@ export class ListedCells {
     const gone = this.cells.filter((cell) => wayOf(cell, this.ways) < 0);
     const present = this.cells.filter((cell) => !gone.includes(cell));
     const withIds = present.flatMap((cell) =>
-      Array.from({ length: idsOfListedCell }, () => ({ cell, way: wayOf(cell, this.ways) })),
+      Array.from({ length: idsOfListedCell }, () => ({ cell, way: wayOf(cell, this.ways), isRepeat: true as const })),
     );
     return [...withIds, ...this.#widen(gone)];
   }
@@ -52,14 +67,39 @@ export class ListedCells {
     const lacking = ({ attempts, failures }: JudgedCell): number =>
       failures.length === attempts.length ? 1 : 2 * idsOfListedCell - attempts.length;
     return [
+      ...this.#secondHits(results),
       ...this.#widen(missed),
-      ...unsure.flatMap((result) => Array.from({ length: lacking(result) }, () => result)),
+      ...unsure.flatMap((result) =>
+        Array.from({ length: lacking(result) }, () => ({ ...result, isRepeat: true as const })),
+      ),
     ];
   }
 
-  /** A cell with two hits whose recovery has changed is at least tried with its first hit, which `widened` includes. */
+  /** The second hits on the recoveries that the stand-ins have shown. */
+  #secondHits(results: readonly JudgedCell[]): readonly PlacedCell[] {
+    const cells = [...this.#lackingSeconds];
+    this.#lackingSeconds.clear();
+
+    return cells.flatMap((cell) => {
+      const firsts = this.#standIns.get(cell) ?? [];
+      const ofFirsts = firsts.flatMap((placed) => resultOf(placed.cell, results) ?? []);
+      const alike = cell.hits.slice(1).flatMap((hit) => likeHit(secondHitsOf(ofFirsts, this.ways), hit));
+      const seconds = alike.map((placed) => ({ ...placed, isRepeat: true as const }));
+
+      this.#standIns.set(cell, [...firsts, ...seconds]);
+      return seconds;
+    });
+  }
+
   #widen(cells: readonly Cell[]): readonly PlacedCell[] {
-    for (const cell of cells) this.#standIns.set(cell, widened(cell, this.ways));
+    for (const cell of cells) {
+      this.#standIns.set(
+        cell,
+        cell.hits.slice(0, 1).flatMap((hit) => standInsFor(hit, cell, this.ways)),
+      );
+      if (cell.hits.length > 1) this.#lackingSeconds.add(cell);
+    }
+
     const all = cells.flatMap((cell) => this.#standIns.get(cell) ?? []);
     return [...new Map(all.map((placed) => [keyOfCell(placed.cell), placed])).values()];
   }

@@ -44,7 +44,7 @@ export interface UsualWay {
 }
 
 /** A step that fewer ids have taken may belong to a recovery, or to another id. */
-const minIdsOfStep = 2;
+export const minIdsOfStep = 2;
 const maxModulus = 10;
 
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
@@ -66,9 +66,10 @@ function usualStepsOf(ids: readonly HealthyId[]): readonly UsualStep[] {
   const alike = [...groupBy(all, ({ step }) => keyOfStep(step)).values()];
   const isOfMost = (takers: readonly unknown[]): boolean => takers.length > ids.length / 2;
 
-  // A poll may meet an id once or several times, and its later turns are no steps of their own.
+  // A poll may meet an id once, several times or never, and a number in its answer may only look like a key.
+  const isOwn = ({ step, hasRequest, persists }: TakenStep): boolean => step.nth === 1 && (hasRequest || persists);
   const isUsual = (takers: Readonly<typeof all>): boolean =>
-    takers[0]?.step.nth === 1 ? takers.length >= Math.min(minIdsOfStep, ids.length) : isOfMost(takers);
+    takers.some(isOwn) ? takers.length >= Math.min(minIdsOfStep, ids.length) : isOfMost(takers);
   const meanPosition = (takers: Readonly<typeof all>): number => mean(takers.map(({ position }) => position));
 
   return alike

@@ -1,0 +1,126 @@
+// Decides in which order the cells of a round get their ids, and which of them share a control (round.ts).
+//
+//   kills ─► holds ─► broken connections ─► long refusals ─► errors ─► refusals for good
+//
+// Each sort of hit may harm or repair the recoveries of the later sorts, but hardly those of the earlier ones. And the
+// leases of the killed workers run out while the other cells go on.
+import { isKill, keyOfStep, outsideServer, type Cell, type Hit } from "../cell.js";
+import type { PlacedCell } from "../matrix/attempts.js";
+
+export interface Pace {
+  /** Only repeats begin after this time. */
+  readonly untilMs: number;
+  /** The cells hurry if they would not be sent by this time. */
+  readonly targetMs: number;
+}
+
+const sorts = ["kill", "hold", "connection", "long refusal", "error", "refusal for good"] as const;
+
+/** So many cells share a control at most. */
+const maxWidths = { ofKills: 3, ofOthers: 5 };
+/** Harmless hits share their controls if a cell would otherwise take longer than this. */
+const quickCellMs = 300;
+/** The kills get at most this share of a round's time, if other cells wait. */
+const shareOfKills = 0.6;
+/** A recovery that comes this late may take up several ids at once, and a request can be broken in only one way. So their cells lie apart. */
+const lateRecovery = { afterMs: 500, apartMs: 1_500 };
+
+function sortOf({ step, how }: Hit): (typeof sorts)[number] {
+  if (isKill(how)) return "kill";
+  if (how === "held") return "hold";
+  if (how === "refused-long") return "long refusal";
+  if (how === "refused-for-good") return "refusal for good";
+  return step.server !== outsideServer && (how === "request-lost" || how === "answer-lost") ? "connection" : "error";
+}
+
+const rankOf = ({ hits }: Cell): number => Math.min(...hits.map((hit) => sorts.indexOf(sortOf(hit))));
+export const beginsWithKill = ({ cell: { hits } }: PlacedCell): boolean =>
+  hits.slice(0, 1).some(({ how }) => isKill(how));
+
+export class CellQueue {
+  readonly #waiting: PlacedCell[];
+  readonly #postponed: PlacedCell[] = [];
+  /** The cells whose hits have not landed before. Each goes alone, because a backlog may change the way. */
+  readonly #retried = new Set<PlacedCell>();
+  readonly #killsEndMs: number;
+  /** For each caller, the latest cell that is to break a late recovery there. */
+  readonly #lateHits = new Map<string, { readonly name: string; readonly timeMs: number }>();
+
+  constructor(
+    cells: readonly PlacedCell[],
+    private readonly pace: Pace,
+    nowMs: number,
+  ) {
+    this.#waiting = cells
+      .map((placed) => ({ ...placed }))
+      .toSorted((first, second) => rankOf(first.cell) - rankOf(second.cell));
+    this.#killsEndMs = nowMs + (cells.every(beginsWithKill) ? 1 : shareOfKills) * (pace.untilMs - nowMs);
+  }
+
+  /** The cells that have not got an id. */
+  get left(): readonly PlacedCell[] {
+    return [...this.#postponed, ...this.#waiting];
+  }
+
+  putBack(placed: PlacedCell): void {
+    this.#retried.add(placed);
+    this.#waiting.unshift(placed);
+  }
+
+  /**
+   * The next cells that share a control. The list is empty if none may begin yet, and null if the round is over. `cellMs` is how long a cell with
+   * a control of its own takes.
+   */
+  take(nowMs: number, cellMs: number): readonly PlacedCell[] | null {
+    const isTooLate = (placed: PlacedCell): boolean =>
+      placed.isRepeat !== true && nowMs >= (beginsWithKill(placed) ? this.#killsEndMs : this.pace.untilMs);
+    this.#postponed.push(...this.#waiting.filter(isTooLate));
+    for (const placed of this.#postponed) this.#remove(placed);
+    if (this.#waiting.length === 0) return null;
+
+    const batch: PlacedCell[] = [];
+    for (const placed of this.#waiting) {
+      const [first = placed] = batch;
+      const isAlike = rankOf(first.cell) === rankOf(placed.cell) && beginsWithKill(first) === beginsWithKill(placed);
+      const width = Math.min(this.#widthFor(first, nowMs, cellMs), this.#widthFor(placed, nowMs, cellMs));
+      if (batch.length > 0 && (!isAlike || batch.length >= width)) break;
+      if (this.#claimsRecovery(placed, nowMs)) batch.push(placed);
+    }
+
+    for (const placed of batch) this.#remove(placed);
+    return batch;
+  }
+
+  #remove(placed: PlacedCell): void {
+    const position = this.#waiting.indexOf(placed);
+    if (position >= 0) this.#waiting.splice(position, 1);
+  }
+
+  #widthFor(placed: PlacedCell, nowMs: number, cellMs: number): number {
+    if (this.#retried.has(placed)) return 1;
+
+    const isHarmless = rankOf(placed.cell) > sorts.indexOf("connection");
+    const forSlowWay = isHarmless ? cellMs / quickCellMs : 1;
+    const forTarget =
+      placed.isRepeat === true ? 1 : (this.#waiting.length * cellMs) / Math.max(1, this.pace.targetMs - nowMs);
+    return Math.min(
+      Math.ceil(Math.max(forSlowWay, forTarget)),
+      beginsWithKill(placed) ? maxWidths.ofKills : maxWidths.ofOthers,
+    );
+  }
+
+  /** Whether the cell may begin now. If so, no other hit of a late recovery at that caller may for a while. */
+  #claimsRecovery({ cell: { hits }, secondAfterMs = 0 }: PlacedCell, nowMs: number): boolean {
+    const [first, second] = hits;
+    if (first === undefined || second === undefined || secondAfterMs < lateRecovery.afterMs) return true;
+    // A retry of the step that was hit belongs to one id.
+    if (first.step.kind === second.step.kind && first.step.caller === second.step.caller) return true;
+
+    const name = `${keyOfStep(second.step)} ${second.how}`;
+    const latest = this.#lateHits.get(second.step.caller);
+    if (latest !== undefined && latest.name !== name && nowMs - latest.timeMs < lateRecovery.apartMs) return false;
+
+    this.#lateHits.set(second.step.caller, { name, timeMs: nowMs });
+    return true;
+  }
+}
