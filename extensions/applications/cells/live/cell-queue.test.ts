@@ -45,7 +45,7 @@ test("the kills leave time for the other cells, and only repeats begin after the
   const queueOf = () => new CellQueue(cells, { untilMs: 10_000, targetMs: 10_000 }, 0);
   const late = queueOf();
 
-  expect(batchesOf(queueOf(), 7_000, 100)).toEqual(["request-lost", "error-answer"]);
+  expect(batchesOf(queueOf(), 7_000, 100)).toEqual(["error-answer", "request-lost"]);
   expect(batchesOf(late, 11_000, 100)).toEqual(["request-lost"]);
   expect(late.left).toHaveLength(2);
 });

@@ -3,7 +3,8 @@
 //   kills ─► holds ─► broken connections ─► long refusals ─► errors ─► refusals for good
 //
 // Each sort of hit may harm or repair the recoveries of the later sorts, but hardly those of the earlier ones. And the
-// leases of the killed workers run out while the other cells go on.
+// leases of the killed workers run out while the other cells go on. The cells with two hits are many, and may not all get their turn. So
+// they follow with their kills last, which cost the most. Repeats end a round, because nothing must disturb them.
 import { isKill, keyOfStep, outsideServer, type Cell, type Hit } from "../cell.js";
 import type { PlacedCell } from "../matrix/attempts.js";
 
@@ -34,6 +35,21 @@ function sortOf({ step, how }: Hit): (typeof sorts)[number] {
 }
 
 const rankOf = ({ hits }: Cell): number => Math.min(...hits.map((hit) => sorts.indexOf(sortOf(hit))));
+const hasKill = ({ cell }: PlacedCell): boolean => rankOf(cell) === 0;
+
+/** The cells of one part of a round come before those of the next. */
+function partOf(placed: PlacedCell): number {
+  if (placed.isRepeat === true) return 3;
+  if (placed.cell.hits.length === 1) return 0;
+  return hasKill(placed) ? 2 : 1;
+}
+
+/** Among the second hits, the harmless ones come first, because several can go at once. */
+function placeOf(placed: PlacedCell): number {
+  const rank = rankOf(placed.cell);
+  return partOf(placed) * sorts.length + (partOf(placed) === 1 ? sorts.length - 1 - rank : rank);
+}
+
 export const beginsWithKill = ({ cell: { hits } }: PlacedCell): boolean =>
   hits.slice(0, 1).some(({ how }) => isKill(how));
 
@@ -53,7 +69,7 @@ export class CellQueue {
   ) {
     this.#waiting = cells
       .map((placed) => ({ ...placed }))
-      .toSorted((first, second) => rankOf(first.cell) - rankOf(second.cell));
+      .toSorted((first, second) => placeOf(first) - placeOf(second));
     this.#killsEndMs = nowMs + (cells.every(beginsWithKill) ? 1 : shareOfKills) * (pace.untilMs - nowMs);
   }
 
@@ -73,7 +89,7 @@ export class CellQueue {
    */
   take(nowMs: number, cellMs: number): readonly PlacedCell[] | null {
     const isTooLate = (placed: PlacedCell): boolean =>
-      placed.isRepeat !== true && nowMs >= (beginsWithKill(placed) ? this.#killsEndMs : this.pace.untilMs);
+      placed.isRepeat !== true && nowMs >= (placeOf(placed) === 0 ? this.#killsEndMs : this.pace.untilMs);
     this.#postponed.push(...this.#waiting.filter(isTooLate));
     for (const placed of this.#postponed) this.#remove(placed);
     if (this.#waiting.length === 0) return null;
@@ -81,7 +97,7 @@ export class CellQueue {
     const batch: PlacedCell[] = [];
     for (const placed of this.#waiting) {
       const [first = placed] = batch;
-      const isAlike = rankOf(first.cell) === rankOf(placed.cell) && beginsWithKill(first) === beginsWithKill(placed);
+      const isAlike = placeOf(first) === placeOf(placed);
       const width = Math.min(this.#widthFor(first, nowMs, cellMs), this.#widthFor(placed, nowMs, cellMs));
       if (batch.length > 0 && (!isAlike || batch.length >= width)) break;
       if (this.#claimsRecovery(placed, nowMs)) batch.push(placed);
@@ -97,7 +113,7 @@ export class CellQueue {
   }
 
   #widthFor(placed: PlacedCell, nowMs: number, cellMs: number): number {
-    if (this.#retried.has(placed)) return 1;
+    if (this.#retried.has(placed) || (hasKill(placed) && placed.cell.hits.length > 1)) return 1;
 
     const isHarmless = rankOf(placed.cell) > sorts.indexOf("connection");
     const forSlowWay = isHarmless ? cellMs / quickCellMs : 1;

@@ -131,7 +131,8 @@ export class Stages {
     this.#cells.push(...cells);
     if (cells.length === 0 || this.#lastStartMs() - this.options.bench.nowMs() < minStageMs) return;
 
-    await this.#rounds(cells, paceUntil(this.#lastStartMs()));
+    const hasRepeats = cells.some(({ isRepeat }) => isRepeat);
+    await this.#rounds(cells, paceUntil(this.#lastStartMs() - (hasRepeats ? repeatsMs : 0)));
     await this.#confirm();
   }
 

@@ -8,6 +8,7 @@ import {
   actsAtAnswer,
   costOf,
   isKill,
+  isSameStep,
   nameOfStep,
   outsideServer,
   type Breakage,
@@ -91,17 +92,22 @@ const isBrief = (how: Breakage): boolean => how !== "held" && how !== "refused-l
 
 /**
  * The steps after a hit that belong to its recovery, each with a name for its part in that. A usual request has a part too if it comes
- * right after the hit or after a new step, as when a handler or a sweeper enqueues the job again.
+ * after a new step, or if the caller turns back to it right after the hit. A sweeper or a handler enqueues a job again in these ways.
  */
-function recoveryIn(after: readonly TakenStep[], hit: Hit, usualNames: ReadonlySet<string>) {
+function recoveryIn(after: readonly TakenStep[], hit: Hit, way: UsualWay | undefined, usualNames: ReadonlySet<string>) {
+  const names = way?.steps.map(({ step }) => nameOfStep(step)) ?? [];
+  const ahead = names.slice(way?.steps.findIndex(({ step }) => isSameStep(step, hit.step)));
+
   return after.flatMap((taken, position) => {
     const name = nameOfStep(taken.step);
-    if (!usualNames.has(name)) return { taken, part: name };
+    if (!usualNames.has(name)) return taken.hasRequest || taken.persists ? { taken, part: name } : [];
     if (!taken.persists || !taken.hasRequest || name === nameOfStep(hit.step)) return [];
 
     const previous = stepsOfCaller(after.slice(0, position), taken.step.caller).findLast(({ persists }) => persists);
     const isReaction =
-      previous === undefined ? taken.step.caller === hit.step.caller : !usualNames.has(nameOfStep(previous.step));
+      previous === undefined
+        ? taken.step.caller === hit.step.caller && !ahead.includes(name)
+        : !usualNames.has(nameOfStep(previous.step));
     return isReaction ? { taken, part: `${name} after ${nameOfStep(previous?.step ?? hit.step)}` } : [];
   });
 }
@@ -132,7 +138,7 @@ export function secondHitsOf(results: readonly JudgedCell[], ways: readonly Usua
       secondAfterMs: afterMs,
     });
 
-    for (const { taken, part } of recoveryIn(after, first, usualNames)) {
+    for (const { taken, part } of recoveryIn(after, first, ways[way], usualNames)) {
       if (knownParts.has(part)) continue;
 
       knownParts.add(part);
@@ -142,7 +148,9 @@ export function secondHitsOf(results: readonly JudgedCell[], ways: readonly Usua
     }
 
     const retry = after.find(({ step }) => nameOfStep(step) === nameOfStep(first.step));
-    const isWorthIt = first.step.server === outsideServer || (!isKill(first.how) && retry?.persists === true);
+    const isWorthIt =
+      first.step.server === outsideServer ||
+      (!isKill(first.how) && first.how !== "other-error" && retry?.persists === true);
     if (retry === undefined || !isWorthIt || retried.has(keyOf(first))) continue;
 
     retried.add(keyOf(first));

@@ -17,8 +17,12 @@ const neededRepeatsOf = ({ failures }: JudgedCell): number =>
 const lackingRepeatsOf = (result: JudgedCell): number => neededRepeatsOf(result) + 1 - result.attempts.length;
 const isRepeated = (result: JudgedCell): boolean => lackingRepeatsOf(result) <= 0;
 const alwaysFails = ({ attempts, failures }: JudgedCell): boolean => failures.length === attempts.length;
-const isDoubtful = ({ attempts }: JudgedCell): boolean =>
-  attempts.length === 1 && attempts.some(({ isStruck }) => isStruck);
+/** Only a single hit that has failed its own id can join two finds (group.ts). */
+const isDoubtful = ({ cell, attempts }: JudgedCell): boolean =>
+  cell.hits.length === 1 &&
+  cell.under_load !== true &&
+  attempts.length === 1 &&
+  attempts.some(({ isStruck, symptom }) => isStruck && symptom?.of_later_ids !== true);
 
 /** The cells of a group, with the one first that stands for it best. */
 function bestFirst(group: readonly JudgedCell[]): readonly JudgedCell[] {
@@ -29,7 +33,7 @@ function bestFirst(group: readonly JudgedCell[]): readonly JudgedCell[] {
     Number(result.cell.under_load === true),
     result.cell.hits.length,
     // A duplicate is best told at the call that was repeated, and no fix rewords that step.
-    Number(result.cell.hits.at(-1)?.step.kind !== result.failures[0]?.symptom?.route),
+    Number(result.failures.some(isLoss) || result.cell.hits.at(-1)?.step.kind !== result.failures[0]?.symptom?.route),
     costOf(result.cell),
   ];
   return group.toSorted((first, second) => {
@@ -118,10 +122,7 @@ export function repeatsOf(results: readonly JudgedCell[], ways: readonly UsualWa
     );
     const chosen = isSettled ? undefined : untried[0];
 
-    // A further blockage would cost a whole bound, and could only widen a window.
-    const doubtful = group.filter(
-      (result) => result !== chosen && isDoubtful(result) && !result.failures.some(({ hasBlocked }) => hasBlocked),
-    );
+    const doubtful = group.filter((result) => result !== chosen && isDoubtful(result));
     const ofChosen = chosen === undefined ? [] : Array.from({ length: lackingRepeatsOf(chosen) }, () => chosen);
     return [...ofChosen, ...doubtful].map(({ cell, way, attempts: [first] }) => ({
       cell,
