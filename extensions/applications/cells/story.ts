@@ -1,5 +1,5 @@
 // Words a find as its experiment: what Minos does to an id, and what then becomes of it.
-import { formatDuration } from "../../../common/index.js";
+import { formatDuration, plural } from "../../../common/index.js";
 import { refusalOfIdMs } from "../outside-service/refused-ids.js";
 import {
   isKill,
@@ -12,7 +12,7 @@ import {
   type Variant,
   type WayStep,
 } from "./cell.js";
-import type { CellFind, Symptom } from "./events.js";
+import type { CellFind, Matrix, Symptom } from "./events.js";
 
 const maxKindLength = 90;
 
@@ -81,6 +81,13 @@ export function storyOf(symptom: Symptom, cell: Cell, crashWindow: readonly WayS
 
   const example = cell.hits.some(({ how }) => isKill(how)) ? "" : `, as when ${conditionOf(cell)}`;
   return `If ${window}${load}${example}, ${outcomeOf(symptom)}`;
+}
+
+/** How far the cells have come, as a sentence. */
+export function describeMatrix({ results }: Matrix): string {
+  const testedCount = results.filter(({ outcome }) => outcome !== "not-tested").length;
+  const failedCount = results.filter(({ outcome }) => outcome === "failed").length;
+  return `Minos has tested ${testedCount} of ${plural(results.length, "cell")}, and ${failedCount} failed.`;
 }
 
 /** The story of a find with its counts, as a sentence. */

@@ -52,6 +52,7 @@ import {
   whyUnread,
 } from "./calls.js";
 import { hasCells, matrixIn, type Symptom } from "../cells/events.js";
+import { describeMatrix } from "../cells/story.js";
 import { withFindsOfCells } from "../cells/violations.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
@@ -455,7 +456,10 @@ function check(run: Recorded): CheckerResult {
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
   const excusedCount = excusedWithoutEffect(effects).length;
   const excuse = excusedCount === 0 ? "" : ` Minos refused an id for good, which excuses ${excusedCount}.`;
-  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length - excusedCount} had an effect.${excuse}${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
+  const matrix = matrixIn(othersOf(run));
+  const ofOutage = outageMs === null ? null : describeOutage(outageMs);
+  const reach = matrix === undefined ? ofOutage : describeMatrix(matrix);
+  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length - excusedCount} had an effect.${excuse}${reach === null ? "" : ` ${reach}`}`;
   const warnings = [
     ...warningsOfCalls(effects),
     ...warningsOfEarlierWork(othersOf(run)),

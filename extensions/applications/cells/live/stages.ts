@@ -4,7 +4,6 @@
 //
 // Each of these is a round (round.ts). A stage begins only if there is time to confirm what it may find, and it stops
 // sending cells when only that time is left. If the waits are long, the first repeats share theirs with the recoveries.
-import { plural } from "../../../../common/index.js";
 import { interimNote, type Recording } from "../../../../run/index.js";
 import { keyOfCell, type Cell } from "../cell.js";
 import { matrixJudged, type CellResult, type Matrix } from "../events.js";
@@ -13,7 +12,7 @@ import { byUrgency, cellsUnderLoad, firstHitsOf, secondHitsOf } from "../matrix/
 import { findsOf, repeatsOf } from "../matrix/finds.js";
 import { ListedCells } from "../matrix/listed.js";
 import type { UsualWay } from "../matrix/ways.js";
-import { describeFind } from "../story.js";
+import { describeFind, describeMatrix } from "../story.js";
 import { CellsStopped, type Bench } from "./bench.js";
 import type { Pace } from "./cell-queue.js";
 import type { Hits } from "./hits.js";
@@ -195,13 +194,9 @@ export class Stages {
     if (this.#listed === undefined) this.#tell(matrix);
   }
 
-  #tell({ results, finds }: Matrix): void {
+  #tell(matrix: Matrix): void {
     const { recording } = this.options;
-    const testedCount = results.filter(({ outcome }) => outcome !== "not-tested").length;
-    const failedCount = results.filter(({ outcome }) => outcome === "failed").length;
-    const counts = `${testedCount} of ${plural(results.length, "cell")} tested, ${failedCount} failed`;
-
-    for (const line of [counts, ...finds.map(describeFind)]) {
+    for (const line of [describeMatrix(matrix), ...matrix.finds.map(describeFind)]) {
       if (!this.#toldLines.has(line)) recording.note(`${interimNote}${line}`);
       this.#toldLines.add(line);
     }
