@@ -53,6 +53,8 @@ export interface Confirmer {
   readonly task: string;
   /** Whether it is worth trying for a run with this failure. */
   suits(violation: SeenViolation): boolean;
+  /** Whether the system of that run can take the experiments. Default: it can. */
+  canTry?(find: Find): boolean;
   /** Makes runs with `run`, which resolves to null once the time is over. */
   confirm(find: Find, run: (plan: PlanFields) => Promise<RunSummary | null>): Promise<ConfirmingRuns>;
 }

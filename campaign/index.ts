@@ -139,7 +139,7 @@ export { campaignSelfTest, conclusionOfSelfTest, type CampaignSelfTest, type Not
 // Only extensions use the following, outside of this folder.
 export { canLoop, recordedCandidateOf, sequencesOf } from "./repro/trials/candidate.js";
 export { prunedTrials } from "./repro/trials/prune.js";
-export type { ConfirmingRuns } from "./extension.js";
+export type { Confirmer, ConfirmingRuns } from "./extension.js";
 export { injectedFaults } from "./repro/injected-faults.js";
 export type { CiContext } from "./repro/regressions/cluster-runs.js";
 export { systemsOf } from "./summary/tested-systems.js";

@@ -113,6 +113,7 @@ export {
   noFailure,
   placesOfExperiment,
   showsAtOneOf,
+  suspectedStepsOf,
   signatureOf,
   violationsOfFailure,
   withCause,

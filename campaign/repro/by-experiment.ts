@@ -56,7 +56,7 @@ export const confirmerOf = (violation: SeenViolation | undefined): ExperimentKin
 export async function confirmByExperiment(find: Find, options: ByExperimentOptions): Promise<ConfirmedByExperiment> {
   if (find.violation?.experiment !== undefined) return { ofFind: confirmingRunAt(find.folder), others: [] };
   const confirmer = confirmerOf(find.violation);
-  if (confirmer === undefined) return nothing;
+  if (confirmer === undefined || confirmer.canTry?.(find) === false) return nothing;
 
   const folder = shrinkFolderOf(find);
   const file = resultFileOf(find);

@@ -55,7 +55,9 @@ function awaitsSameExperiments(run: NumberedFailure, confirmed: NumberedFailure)
   if (failure === undefined || experiment === undefined || run.repeats !== undefined) return false;
 
   const isAlike = failure.fingerprint === fingerprint && failure.known === undefined;
-  return isAlike && experimentKindOf(experiment.kind)?.confirmer?.suits(failure) === true;
+  const kind = experimentKindOf(experiment.kind);
+  // A kind with a rule of its own has said already that this is another bug.
+  return isAlike && kind?.explains === undefined && kind?.confirmer?.suits(failure) === true;
 }
 
 /** The story of a run is about its first violation, so it fits neither part of a run that is divided. */

@@ -274,6 +274,9 @@ export const placesOfExperiment = ({ window }: Pick<Symptom, "window">): readonl
   ...new Set([window?.requests ?? [], window?.step ?? []].flat()),
 ];
 
-/** Whether a violation's id has gone wrong at one of these places. If its run cannot tell, the requests that were broken for it count. */
-export const showsAtOneOf = (places: readonly string[], { window }: Pick<Symptom, "window">): boolean =>
-  (window?.step === undefined ? (window?.requests ?? []) : [window.step]).some((place) => places.includes(place));
+/** The step at which a violation's id has gone wrong. If its run cannot tell, the requests that were broken for that id count. */
+export const suspectedStepsOf = ({ window }: Pick<Symptom, "window">): readonly string[] =>
+  window?.step === undefined ? (window?.requests ?? []) : [window.step];
+
+export const showsAtOneOf = (places: readonly string[], violation: Pick<Symptom, "window">): boolean =>
+  suspectedStepsOf(violation).some((step) => places.includes(step));

@@ -1,25 +1,29 @@
 // Tells hunts, regressions and replays how to repeat a cell, and which failures under a steady load a cell explains.
 import type {
+  Confirmer,
   ExperimentKind,
   ExperimentOutcome,
   PlanFields,
   RunSummary,
   SeenViolation,
 } from "../../../campaign/index.js";
-import { failuresOf } from "../../../checker/index.js";
+import { alwaysFails, confirmedAmong, failuresOf } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { warmUpMs } from "../../../nemesis/index.js";
 import { parseContent } from "../../../plan/index.js";
-import { noRequirements, placesOfExperiment, showsAtOneOf, type Plan } from "../../../run/index.js";
+import { noRequirements, placesOfExperiment, showsAtOneOf, suspectedStepsOf, type Plan } from "../../../run/index.js";
+import { modelName } from "../effects/explain.js";
 import { keyOfCell, type Cell } from "./cell.js";
 import type { ListedResult } from "./events.js";
-import { trialOfCells, type CellsFields } from "./families.js";
+import { canTakeCells, trialOfCells, type CellsFields } from "./families.js";
 import { cellSchema } from "./fault.js";
 import { experimentKind } from "./violations.js";
 
 /** Listed cells end as soon as they are judged. They need this long only if a fix has changed the way, so that all steps of a service stand in. */
 const maxRepeatMs = 600_000;
+/** The cells around a few steps get this long, with their waits and repeats. A failure that none of them shows is shrunk afterwards. */
+const maxTryMs = 100_000;
 
 const cellOf = (design: JsonValue): Cell => parseContent(cellSchema, design, "the design of a cell") as Cell;
 
@@ -33,7 +37,7 @@ function planOf(recorded: Plan, fields: CellsFields): PlanFields {
     ...plan,
     name: "cells",
     time_limit_ms: fields.for_ms + warmUpMs,
-    nemesis: { name: "matrix", type: "trials", options: plan.nemesis.options, trials: [trialOfCells(fields)] },
+    nemesis: { name: "matrix", type: "trials", options: { after_first_write: true }, trials: [trialOfCells(fields)] },
     requirements: { ...noRequirements, ...Object.fromEntries(limits) },
   };
 }
@@ -79,6 +83,22 @@ function violationOf({ cell, symptom }: ListedResult, violations: readonly SeenV
 const explains = (confirmed: SeenViolation, violation: SeenViolation): boolean =>
   confirmed.class === violation.class && showsAtOneOf(placesOfExperiment(confirmed), violation);
 
+const confirmer: Confirmer = {
+  task: "break the steps at which the id has gone wrong, each for an id of its own",
+  suits: (violation) => violation.checker === modelName && suspectedStepsOf(violation).length > 0,
+  canTry: ({ limits }) => canTakeCells(limits),
+
+  async confirm({ plan, violation }, run) {
+    const around = violation === undefined ? [] : suspectedStepsOf(violation);
+    const tried = await run(planOf(plan, { for_ms: maxTryMs, around }));
+    const [found] = confirmedAmong(failuresOf(tried ?? {}));
+    // Shrinking can make a regression of a failure that comes only now and then, which a cell cannot.
+    if (tried === null || violation === undefined || found === undefined || !alwaysFails(found.experiment))
+      return { ofFind: null, others: [] };
+    return explains(found, violation) ? { ofFind: tried, others: [] } : { ofFind: null, others: [tried] };
+  },
+};
+
 export const experiments: ExperimentKind = {
   name: experimentKind,
   planToRepeat: (plan, designs) => {
@@ -87,4 +107,5 @@ export const experiments: ExperimentKind = {
   },
   outcomeOf,
   explains,
+  confirmer,
 };

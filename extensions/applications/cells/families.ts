@@ -4,6 +4,7 @@ import {
   survivesRestart,
   warmUpMs,
   type Family,
+  type ScheduleLimits,
   type Sequence,
   type Trial,
   type TrialContext,
@@ -13,6 +14,7 @@ import type { Cell } from "./cell.js";
 export interface CellsFields {
   readonly for_ms: number;
   readonly depth?: number;
+  readonly around?: readonly string[];
   readonly cells?: readonly Cell[];
 }
 
@@ -25,10 +27,13 @@ export const trialOfCells = (fields: CellsFields): Trial => ({
   sequences: [sequenceOf(fields)],
 });
 
+export const canTakeCells = ({ callingLinks = [], workload, system }: ScheduleLimits): boolean =>
+  callingLinks.length > 0 && workload?.awaitsEffects === true && survivesRestart(system, "kill");
+
 const cellsUpTo =
   (depth: number) =>
-  ({ limits: { timeLimitMs, callingLinks = [], workload, system } }: TrialContext): readonly Sequence[] =>
-    callingLinks.length > 0 && workload?.awaitsEffects === true && survivesRestart(system, "kill")
+  ({ limits, limits: { timeLimitMs } }: TrialContext): readonly Sequence[] =>
+    canTakeCells(limits)
       ? [sequenceOf({ for_ms: Math.max(timeLimitMs - warmUpMs, timeLimitMs / 2), depth })]
       : [];
 

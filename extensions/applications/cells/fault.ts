@@ -38,6 +38,7 @@ const settledWaitMs = 10_000;
 interface Request {
   readonly for_ms?: number;
   readonly depth?: number;
+  readonly around?: readonly string[];
   readonly cells?: readonly Cell[];
 }
 
@@ -78,7 +79,7 @@ class CellsAction implements Action {
 
     const { parts, hits, callers } = this.#begun;
     const { recording, system } = parts.context;
-    const { for_ms: budgetMs = 0, depth = 2, cells } = this.request;
+    const { for_ms: budgetMs = 0, depth = 2, around, cells } = this.request;
     const bench = new Bench(parts, stopped);
     const endMs = bench.nowMs() + budgetMs;
     const repair = async (): Promise<void> => {
@@ -95,7 +96,7 @@ class CellsAction implements Action {
 
       const waitMs = system.functions.includes("settled") ? Math.min(settledWaitMs, bench.boundMs) : bench.boundMs;
       const stages = new Stages({ bench, hits, ways: this.#ways, recording, endMs, waitMs, repair });
-      await (cells === undefined ? stages.explore(depth) : stages.repeat(cells));
+      await (cells === undefined ? stages.explore(depth, around) : stages.repeat(cells));
     } catch (error) {
       if (!(error instanceof CellsStopped)) throw error;
       if (!stopped.aborted) recording.note(`the cells end early, because ${error.message}`);
@@ -114,6 +115,7 @@ class CellsAction implements Action {
 export const cellsFault = defineKind("cells", {
   fields: {
     depth: optional(whole(1, 2), "With 1, each id gets a single hit, and no other load runs beside it. Default: 2."),
+    around: optional(names("kinds of requests, or routes"), "Only the steps of these kinds and their neighbours are broken."),
     cells: optional(listOf(cellSchema, maxListedCells), "Only these cells are tried, each with three ids."),
   },
   description:

@@ -27,8 +27,7 @@ function failureOf(find: CellFind, verdicts: IdVerdicts): readonly IdFailure[] {
     measured: { failures, trials: repeats },
   };
   const message = `${describeFind(find)} ${violation.message}`;
-  const isProven = find.is_confirmed && failure.doubt === undefined;
-  const told = { ...violation, message, ...(window && { window }), ...(isProven && { experiment }) };
+  const told = { ...violation, message, ...(window && { window }), ...(find.is_confirmed && { experiment }) };
   return [{ ...failure, explain: () => told }];
 }
 

@@ -63,13 +63,13 @@ export class Stages {
     this.#waitMs = options.waitMs;
   }
 
-  /** Tries the cells up to this depth, as far as the time allows. Throws CellsStopped. */
-  async explore(depth: number): Promise<void> {
+  /** Tries the cells up to this depth, as far as the time allows, and with `around` only those near such steps. Throws CellsStopped. */
+  async explore(depth: number, around?: readonly string[]): Promise<void> {
     const { bench, ways, endMs } = this.options;
     // Under a promise of order, the ids behind a refused one rightly wait for it.
     const suits = ({ cell }: PlacedCell): boolean =>
       bench.promise?.ordered !== true || cell.hits.every(({ how }) => how !== "refused-for-good");
-    const singles = firstHitsOf(ways).filter(suits);
+    const singles = firstHitsOf(ways, around).filter(suits);
     const { urgent, later } = byUrgency(singles, ways);
     this.#cells.push(...(depth > 1 ? singles : urgent));
 

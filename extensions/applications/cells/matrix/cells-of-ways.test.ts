@@ -51,3 +51,9 @@ test("a hit that fails by itself is no second hit", () => {
 
   expect(namesOf(secondHitsOf(results, ordersWays)).join()).not.toContain("request-lost LPUSH");
 });
+
+test("the cells around a step reach to the next step on each side that persists something, and stay with its caller", () => {
+  const kinds = firstHitsOf(ordersWays, ["UPDATE claim"]).flatMap(({ cell }) => cell.hits.map(({ step }) => step.kind));
+
+  expect([...new Set(kinds)]).toEqual(["BRPOP jobs", "SELECT order", "UPDATE claim", "POST /mails"]);
+});

@@ -42,10 +42,20 @@ function breakagesOf(taken: TakenStep, steps: readonly TakenStep[]): readonly Br
 const hitsOn = (steps: readonly TakenStep[]): readonly Hit[] =>
   steps.flatMap((taken) => breakagesOf(taken, steps).map((how) => ({ step: taken.step, how })));
 
-/** All single hits on the ways. */
-export const firstHitsOf = (ways: readonly UsualWay[]): readonly PlacedCell[] =>
+/** Whether no step that persists something lies between this one and a step of its caller with one of these kinds. */
+function isNear(step: WayStep, kinds: readonly string[], steps: readonly TakenStep[]): boolean {
+  const ofCaller = stepsOfCaller(steps, step.caller);
+  const position = ofCaller.findIndex((taken) => taken.step === step);
+  const between = (other: number) => ofCaller.slice(Math.min(position, other) + 1, Math.max(position, other));
+  return ofCaller.some((taken, other) => kinds.includes(taken.step.kind) && !between(other).some(({ persists }) => persists));
+}
+
+/** All single hits on the ways, or only those `around` the steps of some kinds. */
+export const firstHitsOf = (ways: readonly UsualWay[], around?: readonly string[]): readonly PlacedCell[] =>
   ways.flatMap(({ steps, variant }, way) =>
-    hitsOn(steps).map((hit) => ({ way, cell: { hits: [hit], ...(variant && { variant }) } })),
+    hitsOn(steps)
+      .filter(({ step }) => around === undefined || isNear(step, around, steps))
+      .map((hit) => ({ way, cell: { hits: [hit], ...(variant && { variant }) } })),
   );
 
 /** So many steps that persist something follow the effect, until an application has noted it and has told its queue. */
