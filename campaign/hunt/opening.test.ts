@@ -63,15 +63,23 @@ describe("the opening", () => {
     const second = make(resultOf(0));
 
     expect(first).toMatchObject({ nemesis: "experiments", speed: 1, request: { needsMachine: true } });
-    expect(first?.time_limit_ms).toBeGreaterThan(200_000);
+    expect(first?.time_limit_ms).toBeGreaterThan(150_000);
     expect(first?.time_limit_ms).toBeLessThanOrEqual(240_000);
     expect(second?.nemesis?.split(",").toSorted()).toEqual(["other", "rival"]);
     expect(second?.request).not.toHaveProperty("needsMachine");
   });
 
   test("is left out if the search would get no run", () => {
-    expect(sessionOf().make(resultOf(0), 50_000)?.nemesis).not.toContain("experiments");
+    expect(sessionOf().make(resultOf(0), 120_000)?.nemesis).not.toContain("experiments");
     expect(sessionOf({ runs: 1 }).make(resultOf(0))?.nemesis).not.toContain("experiments");
+  });
+
+  test("is followed by a run of the search even if it has taken longer than planned", () => {
+    const { make } = sessionOf();
+    make(resultOf(0));
+
+    expect(make(resultOf(0), 15_000)?.nemesis).toContain("other");
+    expect(make(resultOf(0), 15_000)).toBeNull();
   });
 
   test("gets a second try after a failed boot, and no third", () => {

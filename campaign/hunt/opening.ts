@@ -13,7 +13,10 @@ import type { RealHunt } from "./choices.js";
 
 /** The search keeps at least this share of the time. An opening ends when its work is done, so the search mostly gets more. */
 const minShareOfSearch = 0.2;
-const maxOpeningMs = 600_000;
+/** It also keeps one shortest run, and the guessed time of a boot this many times, because an opening finishes its last repeats even if it is late. */
+const overheadsForSearch = 3;
+/** A shorter opening would end before it has confirmed anything. */
+const openingLimitsMs = { min: 60_000, max: 600_000 };
 /** An opening without a verdict gets a second try, because a boot may fail once. A third failure in a row would end the hunt. */
 const maxTries = 2;
 /** So many runs do without the families that would only meet the finds of the opening again, and end there. */
@@ -62,10 +65,10 @@ export function openingCell(
 
   const { minMs } = hunt.timeLimits;
   const forOpeningMs = hasSearch
-    ? Math.min((1 - minShareOfSearch) * loadLeftMs, loadLeftMs - minMs - overheadMs)
+    ? Math.min((1 - minShareOfSearch) * loadLeftMs, loadLeftMs - minMs - overheadsForSearch * overheadMs)
     : loadLeftMs;
-  const lengthMs = Math.min(maxOpeningMs, 1000 * Math.floor(forOpeningMs / 1000));
-  if (hasSearch && lengthMs < minMs) return null;
+  const lengthMs = Math.min(openingLimitsMs.max, 1000 * Math.floor(forOpeningMs / 1000));
+  if (hasSearch && lengthMs < openingLimitsMs.min) return null;
 
   const workloads = choice.pairs.filter(({ family }) => family === opener.name).map(({ workload }) => workload);
   return {

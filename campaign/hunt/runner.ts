@@ -49,7 +49,7 @@ export function realHuntRunner(
   const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
   /** The runs that this process has begun and that have not ended. */
   const underWay = new Map<number, Cell>();
-  /** True until the first run of this process has been requested. */
+  /** True until this process has requested its first run of the search. */
   let isFirst = true;
   record.hasTraits(hunt.traits);
   // The pairs that are avoided count as possible, so that each summary lists them as untried.
@@ -92,16 +92,16 @@ export function realHuntRunner(
     },
 
     requestOf(run, leftMs) {
-      // The first run is made even if the time is short, so that no hunt ends without one.
+      // The first run is made even if the time is short, so that no hunt ends without one. That also holds after an opening.
       const loadLeftMs = leftMs - reservedMs - machine.overheadMs;
       if (loadLeftMs < hunt.timeLimits.minMs && !isFirst) return null;
-      isFirst = false;
 
       const seed = tally.cellOf(run).seed ?? run;
       const opening =
         underWay.size === 0 ? openingCell(hunt, record, { loadLeftMs, overheadMs: machine.overheadMs }) : null;
       const chosen = opening ?? cellOfSearch(seed, loadLeftMs);
       if (chosen === null) return null;
+      isFirst &&= opening !== null;
 
       const cell = { ...chosen, ...loadOf(hunt, chosen), seed };
       record.drew(run, cell);

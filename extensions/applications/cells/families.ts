@@ -33,9 +33,7 @@ export const canTakeCells = ({ callingLinks = [], workload, system }: ScheduleLi
 const cellsUpTo =
   (depth: number) =>
   ({ limits, limits: { timeLimitMs } }: TrialContext): readonly Sequence[] =>
-    canTakeCells(limits)
-      ? [sequenceOf({ for_ms: Math.max(timeLimitMs - warmUpMs, timeLimitMs / 2), depth })]
-      : [];
+    canTakeCells(limits) ? [sequenceOf({ for_ms: Math.max(timeLimitMs - warmUpMs, timeLimitMs / 2), depth })] : [];
 
 const traits = { weight: 1, fillsRun: true, endsRun: true, needsSteadyLoad: true, choosesTiers: true } as const;
 

@@ -115,7 +115,10 @@ class CellsAction implements Action {
 export const cellsFault = defineKind("cells", {
   fields: {
     depth: optional(whole(1, 2), "With 1, each id gets a single hit, and no other load runs beside it. Default: 2."),
-    around: optional(names("kinds of requests, or routes"), "Only the steps of these kinds and their neighbours are broken."),
+    around: optional(
+      names("kinds of requests, or routes"),
+      "Only the steps of these kinds and their neighbours are broken.",
+    ),
     cells: optional(listOf(cellSchema, maxListedCells), "Only these cells are tried, each with three ids."),
   },
   description:

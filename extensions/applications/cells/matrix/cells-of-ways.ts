@@ -47,7 +47,9 @@ function isNear(step: WayStep, kinds: readonly string[], steps: readonly TakenSt
   const ofCaller = stepsOfCaller(steps, step.caller);
   const position = ofCaller.findIndex((taken) => taken.step === step);
   const between = (other: number) => ofCaller.slice(Math.min(position, other) + 1, Math.max(position, other));
-  return ofCaller.some((taken, other) => kinds.includes(taken.step.kind) && !between(other).some(({ persists }) => persists));
+  return ofCaller.some(
+    (taken, other) => kinds.includes(taken.step.kind) && !between(other).some(({ persists }) => persists),
+  );
 }
 
 /** All single hits on the ways, or only those `around` the steps of some kinds. */
