@@ -25,7 +25,7 @@ export function nextCommandsOf(plan: Plan, ended: EndedRun, control?: string): r
 
 /** A violation that the run has confirmed by an experiment needs no shrinking, and can be kept as it is. */
 export function shrinkCommandOf(plan: Plan, { verdict, directory }: Pick<EndedRun, "verdict" | "directory">): string {
-  const isConfirmed = verdict.violations.some(({ experiment }) => experiment !== undefined);
+  const isConfirmed = failuresOf(verdict).some(({ experiment }) => experiment !== undefined);
   return commandOnFile(isConfirmed ? "minos ci add" : "minos shrink", fromHere(directory.path), plan);
 }
 

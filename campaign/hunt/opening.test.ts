@@ -2,6 +2,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import type { UnknownReason } from "../../checker/index.js";
+import { countTransitions } from "../../nemesis/index.js";
 import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import { hasFound } from "../summary/resume.js";
 import type { HuntWork } from "../record/header.js";
@@ -143,6 +145,23 @@ describe("the violations that a run has confirmed by itself", () => {
 
     expect(finds().map(({ runs }) => runs)).toEqual([[1], [2]]);
     expect(openFindsIn(record.tally)).toMatchObject([{ run: 1 }]);
+  });
+
+  test("let a hunt pass if they are parked, unless the opening was cut short", () => {
+    const parked = { ...confirmedAt("at COMMIT"), known: { title: "parked", link: "regressions/a", isAccepted: true } };
+    const reached = {
+      trials: [{ trial: 1, family: "experiments", begin_ns: 0, confirmed: true }],
+      workloads: [{ name: "register", judged: true }],
+      transitions: countTransitions([]),
+    };
+    const exitCodeWith = (unknown: readonly UnknownReason[]) => {
+      const { make, record } = sessionOf();
+      make({ ...failedWith(parked), reached, unknown });
+      return summarise(record.tally, null).exit_code;
+    };
+
+    expect(exitCodeWith([])).toBe(0);
+    expect(exitCodeWith([{ code: "interrupted", message: "why" }])).toBe(2);
   });
 
   test("end a hunt that is to stop at its first bug", () => {

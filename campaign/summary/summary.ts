@@ -43,7 +43,7 @@ import { findsOfRuns } from "./run-finds.js";
 import { allShards, shardSize, type Shard } from "../record/shards.js";
 import { canBeTested } from "../record/system-traits.js";
 import { systemsOf } from "./tested-systems.js";
-import type { HuntFigures, SizeDistributions, Tally } from "../record/tally.js";
+import type { DrawnRun, HuntFigures, SizeDistributions, Tally } from "../record/tally.js";
 
 /** The named fields of `RunSummary`, all optional, without its index signature. */
 type KnownFields = { readonly [K in keyof RunSummary as string extends K ? never : K]?: RunSummary[K] };
@@ -244,6 +244,10 @@ function validityOf(exitCode: ExitCode): Validity {
 /** How many runs are valid, and had enough operations and faults to have shown a bug. */
 const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCodes.valid] - tooSmallRuns;
 
+/** A known bug ends any other run, but the opening of a hunt makes its further experiments all the same. */
+const hasLookedPastKnownBugs = ({ cell, result }: DrawnRun): boolean =>
+  cell.is_opening === true && labelOf(result) === "known bug" && (result.unknown ?? []).length === 0;
+
 /**
  * A campaign promises a verdict for each of its runs, unless a known bug has prevented it. A hunt may run out of time
  * before it runs out of seeds, and its harsh faults or a busy machine leave some runs inconclusive.
@@ -292,7 +296,8 @@ export function summarise(tally: Tally, whyStopped = tally.batchState?.stopped ?
   const atSpeed = findsAtSpeed(tally.endedRuns);
   const hasOpenFind = atSpeed.some((find) => !find.is_settled);
 
-  const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
+  const conclusive = clean + tally.endedRuns.filter(hasLookedPastKnownBugs).length;
+  const hasTooFewCleanRuns = conclusive <= 0 || isMostlyInconclusive(conclusive, runs);
   const hasLookedTooLittle = hasTooFewCleanRuns || whyReachIsTooSmall(reached) !== null;
   const { suspect = 0, unjudged = 0 } = tally.kinds;
   const kinds = {

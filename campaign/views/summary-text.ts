@@ -212,7 +212,7 @@ function tooLittleLines(summary: Summary): readonly SummaryLine[] {
   const clean = cleanRunsOf(summary);
   const hasKnownBugs = knownRunsOf(summary) > 0;
 
-  if ((hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
+  if (summary.valid !== true && (hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
     const orKnown = hasKnownBugs ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
     const ofMachine =
       `The machine was too busy for ${starved} of them. Stop other programs, make one run at a time with --parallel 1, ` +
