@@ -77,7 +77,8 @@ export class Stages {
     const untilMs = Math.max(afterShare(shareOfFirstDepth.min), this.#lastStartMs());
     const targetMs = depth > 1 ? afterShare(shareOfFirstDepth.target) : untilMs;
     const left = await this.#rounds(urgent, { untilMs, targetMs });
-    if (depth === 1) {
+    // The cells around a step look for the cause of one failure, so they go no deeper once they have one.
+    if (depth === 1 || (around !== undefined && this.#results.some(({ outcome }) => outcome === "failed"))) {
       await this.#confirm();
       return this.#stage(left);
     }
