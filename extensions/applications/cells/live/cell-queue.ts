@@ -39,6 +39,8 @@ const hasKill = ({ cell }: PlacedCell): boolean => rankOf(cell) === 0;
 
 /** The cells of one part of a round come before those of the next. */
 function partOf(placed: PlacedCell): number {
+  // A blockage would void the cells before it.
+  if (placed.mayBlock === true) return -1;
   if (placed.isRepeat === true) return 3;
   if (placed.cell.hits.length === 1) return 0;
   return hasKill(placed) ? 2 : 1;
@@ -113,7 +115,8 @@ export class CellQueue {
   }
 
   #widthFor(placed: PlacedCell, nowMs: number, cellMs: number): number {
-    if (this.#retried.has(placed) || (hasKill(placed) && placed.cell.hits.length > 1)) return 1;
+    const killsLater = hasKill(placed) && placed.cell.hits.length > 1;
+    if (this.#retried.has(placed) || placed.mayBlock === true || killsLater) return 1;
 
     const isHarmless = rankOf(placed.cell) > sorts.indexOf("connection");
     const forSlowWay = isHarmless ? cellMs / quickCellMs : 1;

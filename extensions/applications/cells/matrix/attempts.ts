@@ -11,6 +11,8 @@ export interface PlacedCell {
   readonly way: number;
   /** Set if the cell has had an id before, or is listed in the plan. It then gets one however late it is. */
   readonly isRepeat?: true;
+  /** Set if the cell has stopped the whole application before. */
+  readonly mayBlock?: boolean;
   /** For a second hit, how long after the first its step has come. */
   readonly secondAfterMs?: number | undefined;
 }

@@ -129,6 +129,7 @@ export function repeatsOf(results: readonly JudgedCell[], ways: readonly UsualWa
       way,
       secondAfterMs: first?.secondAfterMs,
       isRepeat: true as const,
+      mayBlock: first?.hasBlocked === true,
     }));
   });
 }
