@@ -47,3 +47,13 @@ test("a step that nothing foretells is an optional step of the one way, and no g
 test("a step that a single id has taken belongs to no way", () => {
   expect(waysIf((id) => id % 100 === 7).map(kindsOf)).toEqual([["INSERT INTO orders", "POST /mails"]]);
 });
+
+test("an answer that names only a few ids is no step", () => {
+  const ids = [1, 2, 3, 4, 5, 6, 7].map((id) => ({
+    id,
+    key: "k0",
+    steps: [steps.mail, ...(id < 3 ? [steps.fetch] : [])].map(taken),
+  }));
+
+  expect(waysOf(ids).map(kindsOf)).toEqual([["POST /mails"]]);
+});

@@ -66,8 +66,8 @@ function usualStepsOf(ids: readonly HealthyId[]): readonly UsualStep[] {
   const alike = [...groupBy(all, ({ step }) => keyOfStep(step)).values()];
   const isOfMost = (takers: readonly unknown[]): boolean => takers.length > ids.length / 2;
 
-  // A poll may meet an id once, several times or never, and a number in its answer may only look like a key.
-  const isOwn = ({ step, hasRequest, persists }: TakenStep): boolean => step.nth === 1 && (hasRequest || persists);
+  // A poll may meet an id once, several times or never, and a number in an answer or in a pushed message may only look like a key.
+  const isOwn = ({ step, hasRequest }: TakenStep): boolean => step.nth === 1 && hasRequest;
   const isUsual = (takers: Readonly<typeof all>): boolean =>
     takers.some(isOwn) ? takers.length >= Math.min(minIdsOfStep, ids.length) : isOfMost(takers);
   const meanPosition = (takers: Readonly<typeof all>): number => mean(takers.map(({ position }) => position));
