@@ -422,7 +422,8 @@ class BreachSearch {
       const text = `${answerClause} from its own copy${unasked}: ${this.#describeLag(node, members)}.`;
       return { rule: "answered without the log", text };
     }
-    if (request.kind === "read" && this.#replicas.holds(log, request) !== "yes") return null;
+    const isOutsideLog = this.quorums.skipsLog(request) || this.#replicas.holds(log, request) !== "yes";
+    if (request.kind === "read" && isOutsideLog) return null;
 
     const needed = `${majority} of ${members.length} are needed`;
     const shortage = holders.length === 0 ? " before it is on any disk" : `, though ${onDisk(holders)}`;
