@@ -38,17 +38,19 @@ export function otherFailuresIn(
   });
 }
 
-/** The runs that experiments have confirmed for a find, in the same form. */
+/** The runs that experiments have confirmed for a find, and the other failures that they have met, in the same form. */
 export function confirmingRunsIn(
   find: Pick<Find, "folder">,
-  { ofFind, others }: ConfirmedByExperiment,
+  { ofFind, others, reportsOfOtherFailures = [] }: ConfirmedByExperiment,
 ): readonly OtherFailure[] {
-  return [ofFind ?? [], others].flat().map((run) => ({
+  const confirming = [ofFind ?? [], others].flat().map((run) => ({
     folder: relative(find.folder, run.folder),
     violations: [inBrief(run.violation)],
     find: failureKeyOf({ violations: [run.violation] }),
-    ...(run === ofFind && { confirms_repeated_run: true }),
+    ...(run === ofFind && { confirms_repeated_run: true as const }),
   }));
+  const otherRuns = reportsOfOtherFailures.map((report) => ({ end: "other" as const, report }));
+  return [...confirming, ...otherFailuresIn(find, otherRuns)];
 }
 
 function inBrief(violation: SeenViolation): SeenViolation {

@@ -39,6 +39,8 @@ export interface ConfirmedByExperiment {
   readonly ofFind: ConfirmingRun | null;
   /** The runs that have confirmed further violations of the recorded run. */
   readonly others: readonly ConfirmingRun[];
+  /** The reports of the runs that have just met a failure of another sort, such as a crash. */
+  readonly reportsOfOtherFailures?: readonly string[];
 }
 
 const nothing: ConfirmedByExperiment = { ofFind: null, others: [] };
@@ -70,7 +72,13 @@ export async function confirmByExperiment(find: Find, options: ByExperimentOptio
   );
   options.onExperiments?.(confirmer.task);
   const args = argsOfRepeats(join(folder, "experiments"), options);
-  const made = await confirmer.confirm(find, (plan) => runOf(plan, args, options));
+  const reportsOfOtherFailures: string[] = [];
+  const made = await confirmer.confirm(find, async (plan) => {
+    const run = await runOf(plan, args, options);
+    const hasOtherFailure = run?.violations?.some((violation) => !confirmer.suits(violation)) === true;
+    if (hasOtherFailure && run.report !== undefined) reportsOfOtherFailures.push(run.report);
+    return run;
+  });
   if (find.code?.hasChanged() === true)
     throw new UsageError("the code under test has changed during the experiments", "run the same command again");
 
@@ -83,7 +91,7 @@ export async function confirmByExperiment(find: Find, options: ByExperimentOptio
   if (ofFind !== null || !options.signal.aborted)
     writeJson(file, { build: find.build, of_find: ofFind && pathOf(ofFind), others: others.map(pathOf) });
   if (ofFind !== null) addStepsToReport(find, ofFind.experiment);
-  return { ofFind, others };
+  return { ofFind, others, reportsOfOtherFailures };
 }
 
 /** The ordinary run whose failure the run in this folder has confirmed, or null. */

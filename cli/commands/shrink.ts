@@ -55,18 +55,21 @@ async function performShrink(path: string, flags: ShrinkFlags, terminal: Termina
   for (const line of openingLines(find)) terminal.err(line);
 
   const onResume = (runs: number): void => terminal.err(labelled("goes on", `after ${plural(runs, "earlier run")}`));
-  const options = { budgetMs: flags.budget, executable: process.argv[1], cluster, onResume };
+  const options = { executable: process.argv[1], cluster, onResume };
   const warnings = new SetupWarnings();
   const onExperiments = (task: string): void => terminal.err(labelled("tries", `to ${task}`));
 
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
     warnings.gather(async () => {
-      const inTime = AbortSignal.any([signal, AbortSignal.timeout(flags.budget)]);
-      const { ofFind, others } = await confirmByExperiment(find, { ...options, signal: inTime, onExperiments });
+      const endMs = performance.now() + flags.budget;
+      const byExperiment = await confirmByExperiment(find, { ...options, signal, onExperiments });
+      const { ofFind, others, reportsOfOtherFailures = [] } = byExperiment;
+      for (const report of reportsOfOtherFailures) terminal.err(labelled("also found", fromHere(report)));
       if (ofFind !== null) return { ofFind, others };
 
       for (const other of others) terminal.err(labelled("also found", fromHere(other.folder)));
-      return showRepeats(terminal, (observer) => shrinkRun(find, { ...options, ...observer, signal }));
+      const budgetMs = endMs - performance.now();
+      return showRepeats(terminal, (observer) => shrinkRun(find, { ...options, ...observer, budgetMs, signal }));
     }),
   );
 

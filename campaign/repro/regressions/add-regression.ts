@@ -109,7 +109,7 @@ export async function addRegressions(given: AddInput) {
  * a known-bad build is measured anew, so both need the ordinary run itself.
  */
 async function runToKeep(input: AddInput): Promise<Pick<AddInput, "from" | "numbers">> {
-  const { from, park, measure, knownBad, budgetMs = defaultBudgetMs } = input;
+  const { from, park, measure, knownBad } = input;
   const repeated = park === true ? runConfirmedBy(from) : null;
   if (repeated !== null) return { from: repeated, numbers: undefined };
 
@@ -119,9 +119,8 @@ async function runToKeep(input: AddInput): Promise<Pick<AddInput, "from" | "numb
     return { from };
   if (input.allowCode !== true) assertNoCode(repro.plan, from);
 
-  const signal = AbortSignal.any([input.signal, AbortSignal.timeout(budgetMs)]);
   const onExperiments = (task: string) => input.onProgress?.(`trying to ${task}`);
-  const { ofFind } = await confirmByExperiment(await readFind(repro), { ...input, cluster: {}, signal, onExperiments });
+  const { ofFind } = await confirmByExperiment(await readFind(repro), { ...input, cluster: {}, onExperiments });
   return { from: ofFind?.folder ?? from };
 }
 
