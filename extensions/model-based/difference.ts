@@ -27,8 +27,8 @@ function itemsOnlyIn(items: readonly JsonValue[], others: readonly JsonValue[]):
   return left;
 }
 
-/** An answer can lack something, have too much, or have something else. */
-export const differenceKinds = ["lacking", "extra", "other"] as const;
+/** An answer can lack something, have too much, or have something else. It is `impossible` if the model allows none at all. */
+export const differenceKinds = ["lacking", "extra", "other", "impossible"] as const;
 export type DifferenceKind = (typeof differenceKinds)[number];
 
 interface Difference {
@@ -72,8 +72,20 @@ function nearestDifferences(seen: JsonValue, expected: readonly JsonValue[]): re
 }
 
 export function kindsOfDifference(seen: JsonValue, expected: readonly JsonValue[]): readonly DifferenceKind[] {
-  const kinds = nearestDifferences(seen, expected)?.map(({ kind }) => kind) ?? ["other"];
+  const kinds = nearestDifferences(seen, expected)?.map(({ kind }) => kind) ?? ["impossible"];
   return differenceKinds.filter((kind) => kinds.includes(kind));
+}
+
+/** How unlike two values are. Each place at which they differ counts 1, or less if it has two numbers, and the less the nearer those are. */
+export function distanceBetween(first: JsonValue | undefined, second: JsonValue | undefined): number {
+  if (typeof first === "number" && typeof second === "number") return 1 - 1 / (1 + Math.abs(first - second));
+  if (typeof first !== "object" || typeof second !== "object" || first === null || second === null)
+    return Number(first !== second);
+
+  const firstParts = new Map<string, JsonValue>(Object.entries(first));
+  const secondParts = new Map<string, JsonValue>(Object.entries(second));
+  const places = [...new Set([...firstParts.keys(), ...secondParts.keys()])];
+  return places.reduce((sum, place) => sum + distanceBetween(firstParts.get(place), secondParts.get(place)), 0);
 }
 
 const maxClauses = 4;

@@ -27,50 +27,66 @@ function withFaults(
 /** Up to this length, each single step is left out in turn. A program that stays longer is not small. */
 export const maxSmallLength = 32;
 /** Up to this length, each pair is left out too, because two calls may undo each other. */
-const maxLengthForPairs = 12;
+const maxLengthForPairs = 10;
 const maxChunks = 16;
-/** A random part keeps each call with one of these chances. */
+/** A random part keeps each write with one of these chances. */
 const chancesOfRandomParts = [0.4, 0.5, 0.6, 0.7, 0.8];
-const randomPartsPerChance = 4;
+const randomPartsPerChance = 3;
 
 type Keeps = (step: Step, index: number) => boolean;
+export type IsRead = (step: Step) => boolean;
 
-/** The ways to leave steps out. */
-function* removalsFrom(steps: readonly Step[], isWrite: (call: Call) => boolean, random: Random): Generator<Keeps> {
-  const { length } = steps;
-  const isRead = (step: Step): boolean => isCall(step) && !isWrite(step);
+const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, index) => index);
 
-  yield (step) => !isRead(step);
-  for (const name of new Set(steps.map(nameOf))) yield (step) => nameOf(step) !== name;
+/** The powers of two from `min` that are below `limit`. */
+const sizesBetween = (min: number, limit: number): readonly number[] =>
+  upTo(Math.ceil(Math.log2(limit)))
+    .map((exponent) => 2 ** exponent)
+    .filter((size) => size >= min);
 
-  // The latest calls matter most, but they may need an early one, such as the creation of the object.
-  for (let from = length - 2; from > 0; from -= length - from) {
+/**
+ * The ends of a program, with the shortest first. The latest calls matter most, but they may need an early one, such as the creation
+ * of the object. So each end also gets the latest earlier write of each function.
+ */
+export function endsOf(steps: readonly Step[], isRead: IsRead): readonly (readonly Step[])[] {
+  return sizesBetween(4, steps.length).map((size) => {
+    const from = steps.length - size;
     const lastIndexes = new Map(steps.slice(0, from).map((step, index) => [nameOf(step), index]));
-    const tailFrom = from;
-    yield (_, index) => index >= tailFrom;
-    yield (step, index) => (index >= tailFrom || lastIndexes.get(nameOf(step)) === index) && !isRead(step);
-  }
+    return only(steps, (step, index) => index >= from || (lastIndexes.get(nameOf(step)) === index && !isRead(step)));
+  });
+}
 
-  const minSize = length <= maxSmallLength ? 1 : length / maxChunks;
-  for (let size = 2 ** Math.floor(Math.log2(length / 2)); size >= minSize; size /= 2) {
-    for (let chunk = 0; chunk * size < length; chunk += 1) {
-      const chunkSize = size;
-      yield (_, index) => Math.floor(index / chunkSize) !== chunk;
-    }
-  }
+function randomPartsOf(steps: readonly Step[], isRead: IsRead, random: Random): readonly (readonly Step[])[] {
+  // A function that comes only once is often one that the others need.
+  const stepsByName = Map.groupBy(steps, nameOf);
+  const isAlone = (step: Step): boolean => stepsByName.get(nameOf(step))?.length === 1;
 
-  if (length <= maxLengthForPairs) {
-    for (const first of steps.keys())
-      for (let second = 0; second < first; second += 1) yield (_, index) => index !== first && index !== second;
-    return;
-  }
+  return chancesOfRandomParts.flatMap((chance) =>
+    upTo(randomPartsPerChance).map(() =>
+      only(steps, (step) => !isRead(step) && (isAlone(step) || random.chance(chance))),
+    ),
+  );
+}
 
-  // A name that comes only once has survived the removal of all its steps, unless that is yet to be tried.
-  const counts = Map.groupBy(steps, nameOf);
-  const isAlone = (step: Step): boolean => counts.get(nameOf(step))?.length === 1;
-  for (const chance of chancesOfRandomParts)
-    for (let count = 0; count < randomPartsPerChance; count += 1)
-      yield (step) => !isRead(step) && (isAlone(step) || random.chance(chance));
+/** The parts of a program, with the most promising first. */
+export function partsOf(steps: readonly Step[], isRead: IsRead, random: Random): readonly (readonly Step[])[] {
+  const { length } = steps;
+  const without = (isLeftOut: Keeps) => only(steps, (step, index) => !isLeftOut(step, index));
+  const withoutChunksOf = (size: number) =>
+    upTo(Math.ceil(length / size)).map((chunk) => without((_, index) => Math.floor(index / size) === chunk));
+
+  const larger = [
+    without(isRead),
+    ...[...new Set(steps.map(nameOf))].map((name) => without((step) => nameOf(step) === name)),
+    ...sizesBetween(Math.max(2, length / maxChunks), length).flatMap(withoutChunksOf),
+  ];
+  if (length > maxSmallLength)
+    return [...endsOf(steps, isRead), ...randomPartsOf(steps, isRead, random), ...larger].toSorted(compare);
+
+  const withoutPairs = upTo(length > maxLengthForPairs ? 0 : length).flatMap((first) =>
+    upTo(first).map((second) => without((_, index) => index === first || index === second)),
+  );
+  return [...withoutChunksOf(1), ...larger.toSorted(compare), ...withoutPairs];
 }
 
 /** The chosen steps, and the last one. A call is during a fault only as long as that fault is there. */
@@ -90,11 +106,6 @@ function afterFault({ during_fault: _isDuringFault, ...call }: Call): Call {
 }
 
 const isDuringFault = (step: Step): boolean => isCall(step) && step.during_fault === true;
-
-/** The parts of a program. */
-export function partsOf(steps: readonly Step[], isWrite: (call: Call) => boolean, random: Random) {
-  return Array.from(removalsFrom(steps, isWrite, random), (keeps) => only(steps, keeps));
-}
 
 /**
  * The same steps in other orders, or without the overlap of a fault. One bug should always end in the same program, whichever order

@@ -9,7 +9,7 @@ import * as v from "valibot";
 import type { ConfirmingRuns, ExperimentKind, Find, PlanFields, RunSummary } from "../../../campaign/index.js";
 import { alwaysFails } from "../../../checker/index.js";
 import type { JsonValue } from "../../../cluster/index.js";
-import { plural } from "../../../common/index.js";
+import { orElse, plural } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { plannedMsOf, type Trial } from "../../../nemesis/index.js";
 import { parseContent } from "../../../plan/index.js";
@@ -78,7 +78,9 @@ function planToRepeat(plan: Plan, programs: readonly SmallProgram[]): PlanFields
 
 const programOf = (design: JsonValue): SmallProgram => parseContent(programSchema, design, "the program of the model");
 
-const eventsOf = (folder: string): readonly HistoryEvent[] => readStoredHistory(runDirectoryAt(folder)).events ?? [];
+/** Empty if the history is gone or damaged. Its faults can still be shrunk then. */
+const eventsOf = (folder: string): readonly HistoryEvent[] =>
+  orElse([], () => readStoredHistory(runDirectoryAt(folder)).events ?? []);
 
 const violationOf = (program: SmallProgram, run: RunSummary | null) =>
   run?.violations?.find(({ experiment, window }) => experiment?.kind === kindName && window?.site === siteOf(program));

@@ -6,10 +6,11 @@ import { createRandom, messageOf, unknownName, UsageError } from "../../../commo
 import type { HistoryEvent } from "../../../history/index.js";
 import { kindsWith } from "../../../nemesis/index.js";
 import type { Check, CheckContext, FinalReads, Observer, RunContext } from "../../../run/index.js";
-import { calmPeriodOf } from "../calm-period.js";
+import { calmPeriodOf, type CalmPeriod } from "../calm-period.js";
 import { notReplayed } from "../causes.js";
 import { objectProblem, programShrunk, type ObjectProblem } from "../events.js";
 import type { ObjectModel } from "../model.js";
+import { patienceMs } from "../until-answered.js";
 import { checkerName, violationOf } from "../violations.js";
 import { FaultRequests } from "./fault-requests.js";
 import type { Outcome } from "./replay.js";
@@ -17,6 +18,9 @@ import { Shrinker, withFixedInputs } from "./shrink.js";
 import { SideBySide, type ReplayAll } from "./side-by-side.js";
 import { kindName, parseTask, repeats, type SmallProgram, type Suspect, type Task } from "./steps.js";
 import { describeSteps, siteOf, titleOf } from "./words.js";
+
+/** An object may need longer for its recovery than the workload does. */
+const patienceAfterFaultMs = 15_000;
 
 /** Null unless the plan asks for replays. Throws UsageError if the system lacks their model. */
 export function observeReplays(run: RunContext, models: readonly ObjectModel[]): Observer | null {
@@ -54,7 +58,7 @@ class ReplayObserver implements Observer {
 
     this.#objects = new SideBySide(run, {
       inject: (family, whileOn) => this.#requests.inject(family, whileOn),
-      calmPeriod: () => calmPeriodOf(run, this.#checks, this.#over.signal),
+      calmPeriod: (isAfterFault) => this.#calmPeriod(isAfterFault),
     });
   }
 
@@ -93,6 +97,13 @@ class ReplayObserver implements Observer {
     this.#requests.close();
   }
 
+  /** A whole wave waits for its slowest replay, so shrinking soon gives up a call that gets no answer. */
+  #calmPeriod(isAfterFault: boolean): CalmPeriod {
+    const period = calmPeriodOf(this.run, this.#checks, this.#over.signal);
+    if ("repeat" in this.task || period.boundMs === null) return period;
+    return { ...period, boundMs: Math.min(period.boundMs, isAfterFault ? patienceAfterFaultMs : patienceMs) };
+  }
+
   #modelNamed(name: string): ObjectModel {
     const model = this.models.find((other) => other.name === name);
     if (model !== undefined) return model;
@@ -102,7 +113,7 @@ class ReplayObserver implements Observer {
   }
 
   #replayerOf(modelName: string): ReplayAll {
-    return (candidates) => this.#objects.replayAll(this.#modelNamed(modelName), candidates);
+    return (candidates, isWanted) => this.#objects.replayAll(this.#modelNamed(modelName), candidates, isWanted);
   }
 
   async #perform(): Promise<void> {

@@ -6,13 +6,13 @@
 // (MacIver and Donaldson, ECOOP 2020).
 import type { JsonValue, NodeName } from "../../../cluster/index.js";
 import { messageOf } from "../../../common/index.js";
-import { isSameJson } from "../../../history/index.js";
 import { untilReplicasAgree } from "../audit.js";
 import type { CalmPeriod } from "../calm-period.js";
+import { distanceBetween } from "../difference.js";
 import { drawAgain, type NamedOperation } from "../draws.js";
 import type { Draw, ObjectProblem } from "../events.js";
 import type { ObjectRequest } from "../model.js";
-import { frozenJson, operationOf } from "../step.js";
+import { frozenJson, operationOf, resultsOfStep } from "../step.js";
 import { TrackedObject, type ObjectSite } from "../tracked-object.js";
 import { untilAnswered } from "../until-answered.js";
 import { describeProblem } from "../violations.js";
@@ -21,8 +21,8 @@ import { isCall, isFault, type Call, type Step } from "./steps.js";
 export interface Candidate {
   readonly steps: readonly Step[];
   /**
-   * What a call keeps if its draw gives another input than before. With `inputs`, "remove 7" stays as long as the model could draw
-   * that. With `choices`, it stays the removal of the newest entry, whatever number that has by then.
+   * What a call keeps if its draw gives another input than before. With `inputs`, "remove 7" stays, or becomes the most similar input
+   * that the model draws. With `choices`, it stays the removal of the oldest entry, whatever number that has by then.
    */
   readonly keeps: "inputs" | "choices";
 }
@@ -54,7 +54,7 @@ export class Replay implements Outcome {
   #nextIndex = 0;
 
   constructor(
-    private readonly candidate: Candidate,
+    readonly candidate: Candidate,
     key: string,
     site: Omit<ObjectSite, "onProblem" | "onExcuse">,
   ) {
@@ -90,7 +90,7 @@ export class Replay implements Outcome {
   /** Sends the calls up to the next fault, and repeats each until it is answered. */
   sendCalls(period: CalmPeriod): Promise<void> {
     return this.#guarded(async () => {
-      if (this.played.length > 0 && !this.#object.isOver) {
+      if (this.played.length > 0 && this.#nextStep !== undefined) {
         await untilReplicasAgree(this.#object, period);
         this.#object.settle();
       }
@@ -151,20 +151,28 @@ export class Replay implements Outcome {
     const named = [name, operationOf(this.#object.site.model, request)] as const;
     if (draw === undefined) return request;
 
-    let first: ObjectRequest | null = null;
+    let nearest = { request: null as ObjectRequest | null, distance: Infinity };
     for (const drawn of this.#drawsOf(named, draw)) {
-      if (this.candidate.keeps === "choices" || isSameJson(drawn.input, input)) return drawn;
-      first ??= drawn;
+      const distance = distanceBetween(drawn.input, input);
+      if (this.candidate.keeps === "choices" || distance === 0) return drawn;
+      if (distance < nearest.distance) nearest = { request: drawn, distance };
     }
-    return first;
+    return nearest.request;
   }
 
   /** What the model draws for a call now: first with its own seed, and then with others. */
   *#drawsOf(named: NamedOperation, draw: Draw): Generator<ObjectRequest> {
     for (let offset = 0; offset <= otherSeedCount; offset += 1) {
       const request = drawAgain(this.#object, named, { ...draw, seed: draw.seed + offset });
-      if (request !== null) yield request;
+      if (request !== null && (draw.audit_index === undefined || this.#suitsAudit(request))) yield request;
     }
+  }
+
+  /** A write of an audit may count on an earlier one, such as the creation of the object, which a replay may have left out. */
+  #suitsAudit(request: ObjectRequest): boolean {
+    const { possible, site } = this.#object;
+    if (operationOf(site.model, request).kind !== "write") return true;
+    return possible.states.some((state) => resultsOfStep(site.model, state, request, undefined).length > 0);
   }
 
   /** A model may throw, or its possible states may be too many. Either spoils only this replay. */

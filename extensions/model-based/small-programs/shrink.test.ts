@@ -4,7 +4,8 @@ import type { Trial } from "../../../nemesis/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { kindsOfDifference } from "../difference.js";
 import { objectProblem, programShrunk } from "../events.js";
-import { restart, runOnLogs, type Flaws } from "../testing/logs.js";
+import type { ModelOperation } from "../model.js";
+import { logModel, restart, runOnLogs, type Flaws, type Log } from "../testing/logs.js";
 import { isCall, nameOf, type Call, type PlacedFault, type Step, type Suspect } from "./steps.js";
 
 const restarts = (count: number): readonly Trial[] => Array.from({ length: count }, () => restart);
@@ -75,6 +76,22 @@ describe.for(seeds)("with the seed %i", (seed) => {
   });
 });
 
+test("a number that the shorter program lacks becomes the nearest one that the model draws", async () => {
+  const remove: ModelOperation<Log> = {
+    ...logModel.operations["remove"],
+    draw: ({ state, random }) => (state.last === 0 ? undefined : random.integer(1, state.last)),
+  } as ModelOperation<Log>;
+  const model = { ...logModel, operations: { ...logModel.operations, remove } };
+  const calls = callsOf(...Array.from({ length: 9 }, () => "append"), "remove", "flush", "list").map((call) =>
+    call.function === "remove" ? { ...call, input: 9 } : call,
+  );
+  const suspect = { model: "log", calls, unanswered: [], differences: ["extra"], explanations: [] } as const;
+
+  const { events } = await runOnLogs({ flaws: flushUndoesRemoval, model, task: { shrink: [suspect] } });
+
+  expect(programShrunk.in(events)[0]?.detail.steps).toMatchObject([{ function: "append" }, { input: 1 }, {}, {}]);
+});
+
 test("no replay sends an input that the model would not draw", async () => {
   const absent: unknown[] = [];
   const watched: Flaws = {
@@ -89,6 +106,19 @@ test("no replay sends an input that the model would not draw", async () => {
 
   expect(logs.size).toBeGreaterThan(10);
   expect(absent).toEqual([]);
+});
+
+test("no replay sends a write of an audit that cannot take effect in its state", async () => {
+  const flush: ModelOperation<Log> = { kind: "write", audit: () => [null], step: ({ last }) => (last === 0 ? [] : {}) };
+  const model = { ...logModel, operations: { ...logModel.operations, flush } };
+  const calls = callsOf("append", "remove", "flush", "list").map((call) =>
+    call.function === "flush" ? { ...call, draw: { seed: 1, unique: 3, audit_index: 0 } } : call,
+  );
+  const suspect = { model: "log", calls, unanswered: [], differences: ["extra"], explanations: [] } as const;
+
+  const { logs } = await runOnLogs({ flaws: flushUndoesRemoval, model, task: { shrink: [suspect] } });
+
+  expect(new Set(logs.values().map(({ calls: [first] }) => first))).toEqual(new Set(["append", "list"]));
 });
 
 test("a restart stays in the program even if it has spoilt the whole node, and then comes first", async () => {

@@ -1,13 +1,14 @@
 // Looks for a replay that repeats the wrong answer of an object, and shrinks it. The candidates are replayed in waves, with the
-// smallest first, and the smallest failure of a wave is where the search goes on.
+// most promising first, and the smallest failure of a wave is where the search goes on.
 import type { Random } from "../../../common/index.js";
 import { canonical, isSameJson } from "../../../history/index.js";
 import { kindsOfDifference } from "../difference.js";
 import type { ObjectModel } from "../model.js";
-import { compare, only, firstTriesOf, partsOf, rearrangementsOf, renumbered, withPlainRestarts } from "./candidates.js";
+import { compare, endsOf, firstTriesOf, maxSmallLength, only, partsOf, type IsRead } from "./candidates.js";
+import { rearrangementsOf, renumbered, withPlainRestarts } from "./candidates.js";
 import type { Candidate, Outcome } from "./replay.js";
 import type { ReplayAll } from "./side-by-side.js";
-import { faultsIn, isCall, isFault, restartFamilies, type Call, type Step, type Suspect } from "./steps.js";
+import { faultsIn, isCall, isFault, restartFamilies, type Step, type Suspect } from "./steps.js";
 
 export interface ShrinkSite {
   readonly model: ObjectModel;
@@ -17,8 +18,8 @@ export interface ShrinkSite {
 }
 
 /** A wave has at most so many programs, and so many steps unless it has only one. Without a fault to share, a small wave wastes less. */
-const waveLimits = { withFaults: 48, withoutFaults: 16, steps: 2_000 };
-/** A program must fail this often more before it is shrunk. A failure that needs luck is left to the shrinking of faults. */
+const waveLimits = { withFaults: 48, withoutFaults: 32, steps: 2_000 };
+/** The first small program must fail this often more. A failure that needs luck is left to the shrinking of faults. */
 const copiesToCheck = 2;
 
 const stepsIn = ({ played }: Outcome): readonly Step[] => played.map(({ step }) => step);
@@ -41,7 +42,8 @@ export class Shrinker {
 
   /** The smallest replay that has failed without any fault, or null. The cluster must not have had one yet. */
   withoutFaults(): Promise<Outcome | null> {
-    return this.#shrinkFirstOf(firstTriesOf(this.suspect, []));
+    const wholes = firstTriesOf(this.suspect, []);
+    return this.#shrinkFirstOf([...endsOf(wholes[0] ?? [], this.#isRead), ...wholes]);
   }
 
   /** Tries each single fault of an explanation, and then all its faults together. */
@@ -59,21 +61,26 @@ export class Shrinker {
   async #shrinkFirstOf(programs: readonly (readonly Step[])[]): Promise<Outcome | null> {
     let failures = await this.#firstFailuresAmong(programs.map((steps) => ({ steps, keeps: "inputs" })));
     let best = failures[0]?.outcome;
-    if (best === undefined || !(await this.#alwaysFails(stepsIn(best)))) return null;
+    if (best === undefined) return null;
 
     // The cluster has had faults by now. So a program without any might fail here, and pass in a fresh one.
     const minFaults = Math.min(1, faultsIn(stepsIn(best)).length);
     const mayRestart = this.suspect.explanations.flat().some(({ fault }) => fault === restartFamilies.kill);
     let merged: readonly (readonly Step[])[] = [];
+    let isChecked = false;
 
     while (failures[0] !== undefined) {
       best = failures[0].outcome;
       const steps = stepsIn(best);
+      if (!isChecked && steps.length <= maxSmallLength) {
+        isChecked = await this.#alwaysFails(steps);
+        if (!isChecked) return null;
+      }
+
       const plainer = mayRestart ? [withPlainRestarts(steps)] : [];
-      const simpler = [merged, partsOf(steps, this.#isWrite, this.site.random), plainer, rearrangementsOf(steps)]
+      const simpler = [merged, plainer, partsOf(steps, this.#isRead, this.site.random), rearrangementsOf(steps)]
         .flat()
-        .filter((other) => faultsIn(other).length >= minFaults && compare(other, steps) < 0)
-        .toSorted(compare);
+        .filter((other) => faultsIn(other).length >= minFaults && compare(other, steps) < 0);
 
       failures = await this.#firstFailuresAmong(simpler.flatMap((other) => this.#waysToReplay(other)));
       merged = commonPartsOf(failures);
@@ -83,7 +90,7 @@ export class Shrinker {
     return tidy?.outcome ?? best;
   }
 
-  readonly #isWrite = (call: Call): boolean => this.site.model.operations[call.function]?.kind === "write";
+  readonly #isRead: IsRead = (step) => isCall(step) && this.site.model.operations[step.function]?.kind !== "write";
 
   #waysToReplay(steps: readonly Step[]): readonly Candidate[] {
     const ways = this.#haveInputsChanged ? (["inputs", "choices"] as const) : (["inputs"] as const);
@@ -108,7 +115,7 @@ export class Shrinker {
         byText.delete(text);
       }
 
-      const outcomes = await this.site.replayAll(wave);
+      const outcomes = await this.site.replayAll(wave, (outcome) => this.#isSameFailure(outcome));
       const replayed = outcomes.map((outcome, index) => ({ outcome, candidate: wave[index] as Candidate }));
       this.#haveInputsChanged ||= replayed.some(hasOtherDraws);
 
@@ -149,19 +156,20 @@ function waveOf(candidates: readonly Candidate[]): readonly Candidate[] {
   return wave;
 }
 
-/** If several parts of a program have failed, the steps that they have in common probably do too. */
+/** If several parts of a program have failed, the steps that they have in common probably do too. The smallest such part comes first. */
 function commonPartsOf([best, ...others]: readonly Failure[]): readonly (readonly Step[])[] {
   if (best === undefined) return [];
   const steps = stepsIn(best.outcome);
   const identityOf = (step: Step | undefined) => (step === undefined || isFault(step) ? step : step.draw);
 
   const needless = new Set<number>();
-  return others.map(({ candidate }) => {
+  const parts = others.map(({ candidate }) => {
     const kept = new Set(candidate.steps.map(identityOf));
     for (const [position, { index }] of best.outcome.played.entries())
       if (!kept.has(identityOf(best.candidate.steps[index]))) needless.add(position);
     return only(steps, (_, position) => !needless.has(position));
   });
+  return parts.toReversed();
 }
 
 /** The steps with fixed inputs. A call keeps its draw only if its input differs from object to object, as a generated id does. */

@@ -22,11 +22,20 @@ const writerCount = 8;
 export interface Faults {
   /** Injects the trial of this family, and calls `whileOn` once it has taken effect. Resolves to false if it has not. */
   inject(family: string, whileOn: () => Promise<unknown>): Promise<boolean>;
-  calmPeriod(): CalmPeriod;
+  calmPeriod(isAfterFault: boolean): CalmPeriod;
 }
 
-/** Replays the candidates. Their faults must come in the same order, although some may end sooner than others. */
-export type ReplayAll = (candidates: readonly Candidate[]) => Promise<readonly Outcome[]>;
+/**
+ * Replays the candidates. Their faults must come in the same order, although some may end sooner than others.
+ * Once a replay `isWanted`, those that are much longer are given up.
+ */
+export type ReplayAll = (
+  candidates: readonly Candidate[],
+  isWanted?: (outcome: Outcome) => boolean,
+) => Promise<readonly Outcome[]>;
+
+/** A replay of up to this many times the length of a wanted one goes on, because it may show which further steps are needless. */
+const maxLengthFactor = 1.5;
 
 export class SideBySide {
   readonly #faultsSeen = new FaultsSeen();
@@ -42,7 +51,7 @@ export class SideBySide {
     if (this.#faultsSeen.see(event)) for (const replay of this.#replays) replay.disturb();
   }
 
-  async replayAll(model: ObjectModel, candidates: readonly Candidate[]): Promise<readonly Outcome[]> {
+  async replayAll(model: ObjectModel, ...[candidates, isWanted]: Parameters<ReplayAll>): Promise<readonly Outcome[]> {
     const writers = Array.from({ length: writerCount }, () => new WriterClients(model, this.run));
     const replays = candidates.map((candidate, index) =>
       this.#replayOf(model, candidate, writers[index % writerCount] as WriterClients),
@@ -59,8 +68,16 @@ export class SideBySide {
 
     let waiting: readonly Replay[] = replays;
     while (waiting.length > 0) {
-      const period = this.faults.calmPeriod();
-      await forEach(waiting, (replay) => replay.sendCalls(period));
+      const period = this.faults.calmPeriod(waiting !== replays);
+      await forEach(waiting, async (replay) => {
+        await replay.sendCalls(period);
+        if (isWanted?.(replay) !== true) return;
+
+        const longer = replays.filter(
+          ({ candidate }) => candidate.steps.length > maxLengthFactor * replay.candidate.steps.length,
+        );
+        for (const other of longer) other.giveUp("a shorter program has failed");
+      });
 
       waiting = waiting.filter(({ nextFault }) => nextFault !== undefined);
       const family = waiting[0]?.nextFault;

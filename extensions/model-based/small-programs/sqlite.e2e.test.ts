@@ -43,7 +43,7 @@ if (isNightly) {
     const { run, folder } = await projectWithFailedRun(bug);
 
     const shrunk = await run(bug, "shrink", "results/latest", "--allow-code");
-    const issue = await run(bug, "report", "results/latest", "--issue", "--allow-code", "--json");
+    const issue = await run(bug, "report", "results/latest", "--issue");
     const added = await run("", "ci", "add", "results/latest", "--allow-code");
     const withBug = await run(bug, "ci");
     const withOtherBug = await run("reused-number", "ci");

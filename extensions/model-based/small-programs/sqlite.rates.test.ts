@@ -29,7 +29,10 @@ for (const bug of Object.keys(programsByBug)) {
       const { finds, results } = documentOf(ended) as unknown as Summary;
       const find = finds?.find(({ confirmed, site }) => confirmed && site !== undefined);
       const failed = results.find(({ run }) => run === find?.runs[0])?.["directory"];
-      if (find?.directory === undefined || typeof failed !== "string") return false;
+      if (find?.directory === undefined || typeof failed !== "string") {
+        console.log(`${bug}: ${finds?.[0]?.status ?? "The hunt has met no wrong answer."}`);
+        return false;
+      }
 
       expect(find.measured?.failures).toBe(find.measured?.trials);
       const tookMs = statSync(join(find.directory, "verdict.json")).mtimeMs - firstWrongAnswerMs(failed);
