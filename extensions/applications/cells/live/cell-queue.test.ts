@@ -50,13 +50,13 @@ test("the kills leave time for the other cells, and only repeats begin after the
   expect(late.left).toHaveLength(2);
 });
 
-test("two ways to break one sweep do not begin together", () => {
-  const cells = (["error-answer", "other-error"] as const).map((how) => ({
+test("two cells that break a sweep do not begin together", () => {
+  const cells = (["error-answer", "error-answer"] as const).map((how) => ({
     way: 0,
     cell: { hits: [hit(steps.mail, "error-answer"), hit("sweeper>queue LPUSH jobs", how)] },
     secondAfterMs: 4_000,
   }));
   const queue = new CellQueue(cells, ample, 0);
 
-  expect([batchesOf(queue, 0, 1_000), batchesOf(queue, 2_000, 1_000)]).toEqual([["error-answer"], ["other-error"]]);
+  expect([batchesOf(queue, 0, 1_000), batchesOf(queue, 2_000, 1_000)]).toEqual([["error-answer"], ["error-answer"]]);
 });

@@ -5,7 +5,7 @@
 // Each sort of hit may harm or repair the recoveries of the later sorts, but hardly those of the earlier ones. And the
 // leases of the killed workers run out while the other cells go on. The cells with two hits are many, and may not all get their turn. So
 // they follow with their kills last, which cost the most. Repeats end a round, because nothing must disturb them.
-import { isKill, keyOfStep, outsideServer, type Cell, type Hit } from "../cell.js";
+import { isKill, outsideServer, type Cell, type Hit } from "../cell.js";
 import type { PlacedCell } from "../matrix/attempts.js";
 
 export interface Pace {
@@ -23,7 +23,7 @@ const maxWidths = { ofKills: 3, ofOthers: 5 };
 const quickCellMs = 300;
 /** The kills get at most this share of a round's time, if other cells wait. */
 const shareOfKills = 0.6;
-/** A recovery that comes this late may take up several ids at once, and a request can be broken in only one way. So their cells lie apart. */
+/** A recovery that comes this late may take up several ids at once, and one hit may end it for them all. So their cells lie apart. */
 const lateRecovery = { afterMs: 500, apartMs: 1_500 };
 
 function sortOf({ step, how }: Hit): (typeof sorts)[number] {
@@ -61,8 +61,8 @@ export class CellQueue {
   /** The cells whose hits have not landed before. Each goes alone, because a backlog may change the way. */
   readonly #retried = new Set<PlacedCell>();
   readonly #killsEndMs: number;
-  /** For each caller, the latest cell that is to break a late recovery there. */
-  readonly #lateHits = new Map<string, { readonly name: string; readonly timeMs: number }>();
+  /** For each caller, when the latest cell began that is to break a late recovery there. */
+  readonly #lateHitsMs = new Map<string, number>();
 
   constructor(
     cells: readonly PlacedCell[],
@@ -135,11 +135,10 @@ export class CellQueue {
     // A retry of the step that was hit belongs to one id.
     if (first.step.kind === second.step.kind && first.step.caller === second.step.caller) return true;
 
-    const name = `${keyOfStep(second.step)} ${second.how}`;
-    const latest = this.#lateHits.get(second.step.caller);
-    if (latest !== undefined && latest.name !== name && nowMs - latest.timeMs < lateRecovery.apartMs) return false;
+    const { caller } = second.step;
+    if (nowMs - (this.#lateHitsMs.get(caller) ?? -Infinity) < lateRecovery.apartMs) return false;
 
-    this.#lateHits.set(second.step.caller, { name, timeMs: nowMs });
+    this.#lateHitsMs.set(caller, nowMs);
     return true;
   }
 }
