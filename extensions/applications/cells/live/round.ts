@@ -220,6 +220,10 @@ export function attemptOf(sent: SentCell, verdicts: IdVerdicts): readonly Attemp
   const own = verdicts.get(String(followed.id));
   if (followed.hitTimesMs.length < cell.hits.length || own === "undecided") return [];
 
+  // An id that was never accepted owes no effect. That is a fair outcome only if the hit has broken the submit itself.
+  const hasHitIntake = followed.stepsAfter(0)[0]?.step.caller === cell.hits[0]?.step.caller;
+  if (own === undefined && followed.outcome !== "ok" && !hasHitIntake) return [];
+
   const harmed = bystanders.flatMap(({ id }) => {
     const verdict = verdicts.get(String(id));
     return verdict === undefined || verdict === "undecided" ? [] : { id, symptom: verdict.symptom };
