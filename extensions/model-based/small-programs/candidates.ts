@@ -68,6 +68,9 @@ function randomPartsOf(steps: readonly Step[], isRead: IsRead, random: Random): 
   );
 }
 
+const withoutEachFunction = (steps: readonly Step[]): readonly (readonly Step[])[] =>
+  [...new Set(steps.map(nameOf))].map((name) => only(steps, (step) => nameOf(step) !== name));
+
 /** The parts of a program, with the most promising first. */
 export function partsOf(steps: readonly Step[], isRead: IsRead, random: Random): readonly (readonly Step[])[] {
   const { length } = steps;
@@ -77,11 +80,14 @@ export function partsOf(steps: readonly Step[], isRead: IsRead, random: Random):
 
   const larger = [
     without(isRead),
-    ...[...new Set(steps.map(nameOf))].map((name) => without((step) => nameOf(step) === name)),
+    ...withoutEachFunction(steps),
     ...sizesBetween(Math.max(2, length / maxChunks), length).flatMap(withoutChunksOf),
   ];
-  if (length > maxSmallLength)
-    return [...endsOf(steps, isRead), ...randomPartsOf(steps, isRead, random), ...larger].toSorted(compare);
+  if (length > maxSmallLength) {
+    // In a shorter program, a removal may hit the very entry that the failure needs. So each end is also tried without it.
+    const ends = endsOf(steps, isRead).flatMap((end) => [end, ...withoutEachFunction(end)]);
+    return [...ends, ...randomPartsOf(steps, isRead, random), ...larger].toSorted(compare);
+  }
 
   const withoutPairs = upTo(length > maxLengthForPairs ? 0 : length).flatMap((first) =>
     upTo(first).map((second) => without((_, index) => index === first || index === second)),
