@@ -98,8 +98,14 @@ export async function learnWays(bench: Bench, listed?: readonly Cell[]): Promise
   await untilQuiet(bench, sent, quietMs.sample);
 
   const missing = await bench.missingIds();
+  // If ids fail without any hit, so does each cell, and a find would blame an innocent step.
+  const verdicts = bench.verdicts();
+  const hasFailed = (id: number): boolean => {
+    const verdict = verdicts.get(String(id));
+    return missing.has(id) || (typeof verdict === "object" && verdict.doubt === undefined);
+  };
   const healthy = sent.filter(
-    ({ id, outcome, submitCount }) => outcome === "ok" && submitCount === 1 && !missing.has(id),
+    ({ id, outcome, submitCount }) => outcome === "ok" && submitCount === 1 && !hasFailed(id),
   );
   const ways = waysOf(
     healthy.map((followed) => ({ id: followed.id, key: followed.key, steps: followed.stepsAfter(0) })),
