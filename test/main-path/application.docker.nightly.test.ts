@@ -58,6 +58,8 @@ await describeWithCompose("an application with two flaws", () => {
     project.setFlaws("locks-order+key-per-attempt");
     expect(outcomesOf(await project.expectExit(1, "ci"))).toEqual(["duplicate effect", "passed"]);
 
+    // The steps that stand in for the replaced one would meet the other flaw, which no second cell accounts for here.
+    project.setFlaws("locks-order");
     const replayed = await project.expectExit(0, "replay", loss.directory ?? "", "--find", String(loss.number_in_run));
     expect(replayed).toMatchObject({ fixed: true, reproduced: false });
   });
