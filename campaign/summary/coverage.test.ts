@@ -19,6 +19,16 @@ test("a campaign counts each pair once and names those never seen", () => {
   expect(coverageLines(sum, 58, null)).toHaveLength(1);
 });
 
+test("the pairs keep their stored names in a summary, and get plain words where they are shown", () => {
+  const possible = ["kill of leader amid put", "partition of halves amid get", "load-pause of unknown amid cas"];
+  const sum = sumCoverage([{ seen: [], possible }]);
+
+  expect(sum.never_seen).toEqual(possible);
+  expect(coverageLines(sum, 0, null).map(plainLine).join()).toContain(
+    'never: kill of the leader during put; partition in the shape "halves" during get; load-pause during cas',
+  );
+});
+
 test("at the bound's rate, n runs are all clean with a probability of 5 %", () => {
   expect(violationBound(0)).toBeNull();
   expect(violationBound(1)).toBeCloseTo(0.95, 12);

@@ -48,13 +48,13 @@ const events: readonly HistoryEvent[] = [
 
 test("a pair is seen where a confirmed fault was asked for while the operation was open", () => {
   const { seen, possible } = coverageOf(History.of(events), ["get", "put", "cas"]);
-  expect(seen).toEqual(["kill of the leader during put"]);
+  expect(seen).toEqual(["kill of leader amid put"]);
   expect(possible).toEqual([
-    "kill of the leader during cas",
-    "kill of the leader during get",
-    "kill of the leader during put",
-    'partition in the shape "halves" during cas',
-    'partition in the shape "halves" during get',
-    'partition in the shape "halves" during put',
+    "kill of leader amid cas",
+    "kill of leader amid get",
+    "kill of leader amid put",
+    "partition of halves amid cas",
+    "partition of halves amid get",
+    "partition of halves amid put",
   ]);
 });

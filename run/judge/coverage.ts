@@ -1,9 +1,10 @@
-// Which faults have hit which operations. A run covers a pair such as "kill of the leader during put" if such a fault was
+// Which faults have hit which operations. A run covers a pair such as "kill of leader amid put" if such a fault was
 // requested while such an operation was open, and the fault was then confirmed. A campaign, which is many runs with one
 // summary, adds up their pairs, and so shows which combinations it has never tried.
 import { type History } from "../../history/index.js";
 import { faultOf, type Fault } from "../../nemesis/index.js";
 
+/** The records of campaigns store the names of the pairs, so they must not be reworded. */
 export interface Coverage {
   /** The pairs that the run has covered, sorted. */
   readonly seen: readonly string[];
@@ -11,24 +12,10 @@ export interface Coverage {
   readonly possible: readonly string[];
 }
 
-/** The nodes that each way of choosing a target hits. */
-const targetPhrases: Readonly<Record<string, string>> = {
-  all: "all nodes",
-  follower: "a follower",
-  followers: "the followers",
-  leader: "the leader",
-  minority: "a minority",
-  name: "a named node",
-  "ring-neighbours": "neighbours in the ring",
-  spare: "a spare node",
-};
-
-/** The kind of a fault with its target, such as `kill of the leader`, or else with the shape of its partition. */
-function nameOf(fault: Fault): string {
-  if ("target" in fault && fault.target !== undefined)
-    return `${fault.kind} of ${targetPhrases[fault.target.by] ?? fault.target.by}`;
-  if (!("shape" in fault)) return fault.kind;
-  return fault.shape === "custom" ? `${fault.kind} of named links` : `${fault.kind} in the shape "${fault.shape}"`;
+/** How the fault chose its target, such as `leader`, or else the shape of its partition. */
+function roleOf(fault: Fault): string {
+  if ("target" in fault && fault.target !== undefined) return fault.target.by;
+  return "shape" in fault ? fault.shape : "unknown";
 }
 
 /** Finds the pairs in which a confirmed fault was requested during an open operation. */
@@ -40,15 +27,15 @@ export function coverageOf(history: History, functions: readonly string[]): Cove
 
   for (const event of faultEvents) {
     if (event.stage !== "requested") continue;
-    const fault = nameOf(faultOf(event));
-    for (const name of functions) possible.add(`${fault} during ${name}`);
+    const fault = `${event.kind} of ${roleOf(faultOf(event))}`;
+    for (const name of functions) possible.add(`${fault} amid ${name}`);
     if (!confirmed.has(event.fault)) continue;
 
     // Go backwards from the fault until all operations that were open are found.
     let openCount = history.openBetween(event.time, event.time);
     for (let index = history.calledBy(event.time) - 1; openCount > 0 && index >= 0; index--) {
       if (history.completedNs(index) < event.time) continue;
-      seen.add(`${fault} during ${history.function(index)}`);
+      seen.add(`${fault} amid ${history.function(index)}`);
       openCount -= 1;
     }
   }
