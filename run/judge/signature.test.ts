@@ -22,6 +22,17 @@ test("a loss counts under its other classes, but its lesser companions do not", 
   expect(later.some(isOf(signatureOf([seen("crash")])))).toBe(false);
 });
 
+test("a stored site with a key in its route fits the same route with a star, and no other", () => {
+  const signature = { classes: ["duplicate effect"], site: "at POST /v2/accounts/k0/charges" };
+  const at = (site: string): Symptom => ({
+    class: "duplicate effect",
+    window: { fromNs: 0, likelyNs: 0, toNs: 1, site },
+  });
+
+  const sites = ["/v2/accounts/k0/charges", "/v2/accounts/*/charges", "/v2/accounts/*/refunds", "/v2/*/k0/charges"];
+  expect(sites.map((route) => matches(signature, at(`at POST ${route}`)))).toEqual([true, true, false, false]);
+});
+
 test("a stale read is no loss if the log or the documentation explains it", () => {
   const counts = isOf(signatureOf(stored));
   expect(counts({ ...seen("stale read"), evidence: "decided-log" })).toBe(false);

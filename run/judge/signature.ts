@@ -186,12 +186,23 @@ export function violationsOfFailure<Seen extends Symptom>(
   return asNewAs(matching[0], matching);
 }
 
+/** A run may know a word to be a key, and write `*` for it, where the stored site has the key itself, as in `at POST /accounts/k0`. */
+function isSameSite(stored: string, seen: string | undefined): boolean {
+  if (seen === undefined) return false;
+
+  const pattern = seen
+    .split("*")
+    .map((part) => RegExp.escape(part))
+    .join(String.raw`(?:\*|[\w-]*\d[\w-]*)`);
+  return new RegExp(`^${pattern}$`).test(stored);
+}
+
 /** Whether a violation looks like the failure, whatever has led to it. */
 export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
   const { isSplitBrain, model, site } = signature;
   if (isSplitBrain !== undefined && isSplitBrain !== (violation.splitBrain !== undefined)) return false;
-  if (site !== undefined && site !== violation.window?.site) return false;
+  if (site !== undefined && !isSameSite(site, violation.window?.site)) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (crash !== undefined && crash !== nameOfCrash(violation) && crash !== kindOfCrash(violation.logLine ?? ""))
