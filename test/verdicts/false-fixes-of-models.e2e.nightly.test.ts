@@ -26,7 +26,7 @@ function modelledSystem(): string {
   return example.replace("export default", `${changes}\nexport default`);
 }
 
-test("a regression is ineffective if its model skips a write or excuses the bug", { timeout: 900_000 }, async () => {
+test("a regression does not pass if its model skips a write or excuses the bug", { timeout: 900_000 }, async () => {
   const project = projectOf("stores");
   const kill = { kind: "kill", target: { by: "all" }, for_ms: 300, glitch: true, paced: true };
   const plan = { time_limit_ms: "8s", faults: [1_000, 3_500].map((atMs) => ({ ...kill, at_ms: atMs })) };
@@ -44,13 +44,14 @@ test("a regression is ineffective if its model skips a write or excuses the bug"
   const added = await project.minos(["ci", "add", "results/latest", "--allow-code", "--budget", "3m"]);
   expect(added.code, added.out + added.err).toBe(0);
 
-  expect(await check({ MODEL: "slip" })).toEqual({
-    code: 2,
-    text: expect.stringMatching(/ineffective.*bucket-remove/),
-  });
+  // The regression is a small program, which sends its calls whether or not the model would draw them.
+  expect(await check({ MODEL: "slip" })).toEqual({ code: 1, text: expect.stringContaining("bucket-list") });
   expect(await check({ MODEL: "excuse" })).toEqual({
     code: 2,
     text: expect.stringMatching(/ineffective.*a kill loses/),
   });
-  expect(await check({ VARIANT: "fixed" })).toEqual({ code: 0, text: expect.stringContaining("fixed with 95 %") });
+  expect(await check({ VARIANT: "fixed" })).toEqual({
+    code: 0,
+    text: expect.stringContaining("answered its program rightly"),
+  });
 });

@@ -16,7 +16,7 @@ import { FaultRequests } from "./fault-requests.js";
 import type { Outcome } from "./replay.js";
 import { Shrinker, withFixedInputs } from "./shrink.js";
 import { SideBySide, type ReplayAll } from "./side-by-side.js";
-import { kindName, parseTask, repeats, type SmallProgram, type Suspect, type Task } from "./steps.js";
+import { kindName, nameOf, parseTask, repeats, type SmallProgram, type Suspect, type Task } from "./steps.js";
 import { describeSteps, siteOf, titleOf } from "./words.js";
 
 /** An object may need longer for its recovery than the workload does. */
@@ -204,5 +204,9 @@ class ReplayObserver implements Observer {
 /** Why a replay without a wrong answer does not show that the program passes, or null. */
 function whyNotPassed({ steps }: SmallProgram, { played, problem, whyUnjudged }: Outcome): string | null {
   if (problem !== null) return null;
-  return whyUnjudged ?? (played.length < steps.length ? "the model did not draw each call of the program" : null);
+
+  const skipped = steps.find((_, place) => !played.some(({ index }) => index === place));
+  return (
+    whyUnjudged ?? (skipped === undefined ? null : `the model did not draw the call ${nameOf(skipped)} of the program`)
+  );
 }

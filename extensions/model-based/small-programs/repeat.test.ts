@@ -24,8 +24,8 @@ const reusesNumbers: Flaws = {
 };
 
 /** Makes the run of the regression's plan, and returns its outcome. */
-async function repeated(options: RunOptions) {
-  const plan = experiments.planToRepeat(simulatedFind.plan, [design]) as {
+async function repeated(options: RunOptions, repeatedDesign = design) {
+  const plan = experiments.planToRepeat(simulatedFind.plan, [repeatedDesign]) as {
     experiments: { program: Task };
     nemesis: { trials: readonly Trial[] };
   };
@@ -33,7 +33,7 @@ async function repeated(options: RunOptions) {
   const { valid, violations, unknown = [] } = result as Pick<RunSummary, "valid" | "violations" | "unknown">;
 
   const summary = { valid, violations, summary: unknown[0]?.message ?? "" } as RunSummary;
-  return { outcome: experiments.outcomeOf(design, summary), valid, logs };
+  return { outcome: experiments.outcomeOf(repeatedDesign, summary), valid, logs };
 }
 
 test("with the bug, the violation has the steps in their order, and the restart between the calls", async () => {
@@ -90,6 +90,18 @@ test.for<[string, RunOptions]>([
   const { outcome, valid } = await repeated(options);
 
   expect([outcome.kind, valid]).toEqual(["missed", "unknown"]);
+});
+
+test("a model that draws no remove still gets a fixed one, and a program that must draw it does not pass", async () => {
+  const remove = { ...logModel.operations["remove"], draw: () => undefined };
+  const model = { ...logModel, operations: { ...logModel.operations, remove } } as typeof logModel;
+  const steps = program.steps.with(1, { ...call("remove", 1), draw: { seed: 1, unique: 2 } });
+
+  const fixed = await repeated({ flaws: reusesNumbers, model });
+  const drawn = await repeated({ flaws: reusesNumbers, model }, { ...program, steps } as unknown as JsonValue);
+
+  expect(fixed.outcome.kind).toBe("failed");
+  expect(drawn.outcome).toEqual({ kind: "missed", why: "the model did not draw the call remove of the program" });
 });
 
 test("a wrong answer to an earlier call is a violation, but not that of the program", async () => {
