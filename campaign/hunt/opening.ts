@@ -4,7 +4,8 @@
 //                                       |------ run 3 ------|
 //
 // Such a family makes experiments, whose failures are confirmed finds at once (../summary/experiment-finds.ts). But some bugs need
-// a steady load, and no experiment shows those. So the search always keeps a part of the time, and a hunt that is too short for both has no opening.
+// a steady load, and no experiment shows those. So the search always keeps a part of the time, and a hunt that is too short for
+// both has no opening.
 import { confirmedAmong } from "../../checker/index.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
@@ -13,7 +14,10 @@ import type { RealHunt } from "./choices.js";
 
 /** The search keeps at least this share of the time. An opening ends when its work is done, so the search mostly gets more. */
 const minShareOfSearch = 0.2;
-/** It also keeps one shortest run, and the guessed time of a boot this many times, because an opening finishes its last repeats even if it is late. */
+/**
+ * The search also keeps the time of one shortest run, and of this many boots, because an opening finishes its last repeats
+ * even if it is late.
+ */
 const overheadsForSearch = 3;
 /** A shorter opening would end before it has confirmed anything. */
 const openingLimitsMs = { min: 60_000, max: 600_000 };
@@ -45,7 +49,10 @@ export function searchOf(hunt: RealHunt, { endedRuns }: Pick<Tally, "endedRuns">
   return withoutFamilies(hunt, [opener.name, ...rivals]) ?? withoutFamilies(hunt, [opener.name]);
 }
 
-/** `loadLeftMs` is the time that is left for the load of one run, and `overheadMs` what a run takes besides. */
+/**
+ * The options of the opening run, or null if none is due. `loadLeftMs` is the time that is left for the load of one run, and
+ * `overheadMs` what a run takes besides.
+ */
 export function openingCell(
   hunt: RealHunt,
   { header, shard, tally }: Pick<BatchRecord, "header" | "shard" | "tally">,

@@ -1,6 +1,8 @@
 // Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
 //
-// The hunt may begin with a run of experiments (`opening.ts`). A find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
+// The hunt may begin with a run of experiments (`opening.ts`).
+//
+// In the search, a find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
 // may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
 // speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
 // where it has stopped.

@@ -2,7 +2,8 @@
 // so that any later process can resume them. Runs are numbered from 0 here; only the output counts from 1.
 //
 // A campaign lists its runs in advance, each as a cell of its matrix. A hunt has only a first seed: run `n` has the
-// seed `first_seed + n`, and draws everything else.
+// seed `first_seed + n`, and draws everything else. In either case, a `Cell` holds the options of one whole run, and has nothing to do
+// with the experiments within a run.
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";

@@ -13,7 +13,7 @@ const keysByPart = {
 const queries = ["get", "key:k1 put", "outcome:failed", "colour:red", "request 1", "a&b=#?%", ""];
 
 /** Returns a function that takes one random step, and says which. */
-export function randomReader(page: Page, seed: number): () => Promise<string> {
+function randomReader(page: Page, seed: number): () => Promise<string> {
   const random = createRandom(seed, "reader");
   const pick = <Item>(items: readonly Item[]): Item | undefined => items[Math.floor(random.unit() * items.length)];
   const pickElement = async (selector: string) => pick(await page.locator(selector).all());

@@ -54,7 +54,7 @@ await describeWithCompose("an application with two flaws", () => {
     expect(outcomesOf(red)).toEqual(["duplicate effect", "lost effect"]);
     expect(new Set((red["checks"] as { report: string }[]).map(({ report }) => report)).size).toBe(1);
 
-    // This fix of the loss replaces the statement at which its cell has aimed.
+    // `locks-order` fixes the loss, and replaces the statement at which its cell has aimed.
     project.setFlaws("locks-order+key-per-attempt");
     expect(outcomesOf(await project.expectExit(1, "ci"))).toEqual(["duplicate effect", "passed"]);
 

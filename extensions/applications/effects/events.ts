@@ -59,7 +59,7 @@ export const isIdempotentMethod = (method: string): boolean => method === "PUT" 
 /** The ways in which a fault disturbs the calls to the outside service. extensions/applications/outside-service/desk.ts explains them. */
 export const generalTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;
 /** The ways in which a fault refuses only the calls of one id (../outside-service/refused-ids.ts). */
-export const idTroubles = ["refuse-id", "refuse-id-for-good"] as const;
+const idTroubles = ["refuse-id", "refuse-id-for-good"] as const;
 export type IdTrouble = (typeof idTroubles)[number];
 
 export const serviceTroubles = [...generalTroubles, ...idTroubles] as const;

@@ -1,6 +1,7 @@
 // The view is what the reader has chosen to look at: a place, a span of time, a key, a search, an operation, and the choices
-// of the sections. The address holds all of it (`deep-link.ts`). All charts share one view, so that zooming one zooms all. The view lives in a `ViewModel` outside of Preact, because
-// panning changes it sixty times a second. Canvases listen to it directly, and components subscribe with `useView`.
+// of the sections. The address holds all of it (`deep-link.ts`). All charts share one view, so that zooming one zooms all.
+// The view lives in a `ViewModel` outside of Preact, because panning changes it sixty times a second. Canvases listen to it
+// directly, and components subscribe with `useView`.
 import { useLayoutEffect, useReducer, useRef, useState } from "preact/hooks";
 import type { Story } from "../../story/story.js";
 import type { Span } from "./faults.js";
