@@ -13,6 +13,7 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
     "needs the reader's minos.yaml: cli/project-defaults.test.ts, and the first tutorial in the only-docker test",
   ],
   [/ --set BUG=| --compose compose\.yaml/, "needs Docker and images: compose-examples and only-docker tests"],
+  [/ --nemesis matrix /, "needs the reader's application in Docker: test/requests/cells.docker.test.ts"],
   [/^minos doctor$/, "depends on the machine: doctor test"],
   [/ --kubernetes deploy/, "needs the reader's manifests and cluster: extensions/kubernetes/source.test.ts"],
   [/ --context kind-test/, "needs a cluster: extensions/kubernetes/examples.docker.nightly.test.ts"],
