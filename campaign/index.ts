@@ -46,15 +46,10 @@ export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results, type Row } from "./results/results.js";
 export { experimentsIn, replayExperiments, type StoredExperiment } from "./repro/regressions/replay-experiments.js";
-export {
-  ciRows,
-  exitCodeOfOutcome,
-  rerunCommandOf,
-  resultsOfCi,
-  unknownShareOfCi,
-  whyOf,
-} from "./repro/regressions/ci-report.js";
-export type { CiResult } from "./repro/regressions/ci-report.js";
+export { pointLatestAtFailure, withFiles } from "./repro/regressions/ci-files.js";
+export { CiPageFile } from "./repro/regressions/ci-page.js";
+export { ciRows, resultsOfCi } from "./repro/regressions/ci-report.js";
+export { exitCodeOfOutcome, summariseCi, type CiResult } from "./repro/regressions/ci-summary.js";
 export { commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf } from "./summary/reach.js";
 export { reachSoFar } from "./views/reach-text.js";
@@ -81,7 +76,7 @@ export {
   reasonOf,
   seconds,
   type Check,
-  type CheckResult,
+  type DecisiveRun,
   type FoundViolation,
   type Outcome,
   type Part,
@@ -94,7 +89,6 @@ export {
   formatFields,
   isOfKind,
   knownBadBuildOf,
-  noKnownBad,
   processorMsSince,
   readRegressionFile,
   regressionFields,

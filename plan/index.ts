@@ -37,7 +37,7 @@ export {
 export { controlLine, prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { nextCommandsOf, shrinkCommandOf } from "./next-commands.js";
-export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
+export { rerunLine, huntCommandOf, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { chosenSettings, parseSettingPairs } from "./settings.js";
 export { moduleAdvice } from "./sources/advice.js";
 export { sourceOf } from "./sources/index.js";

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { basename, relative } from "node:path";
 import { orElse } from "../common/index.js";
 import {
+  optionNamed,
   quoted,
   readStoredPlan,
   runDirectoryAt,
@@ -19,7 +20,9 @@ import { commandOnFile, withContext } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
 import { readProjectFile } from "./project-file.js";
 import { givenOptions, type PlanRequest } from "./request.js";
+import { signOfProject } from "./signs-of-project.js";
 import { sourceOf } from "./sources/index.js";
+import { namedSystems } from "./sources/named.js";
 import { isPath } from "./sources/paths.js";
 import { faultsOf } from "../nemesis/index.js";
 
@@ -158,6 +161,25 @@ export function rerunOfStored(folder: string): string {
     // The plan cannot be read. The user learns why by running the command.
     return `minos run --plan ${quoted(planFile)}`;
   }
+}
+
+/** The hunt for further bugs in the system of a plan. It names that system, unless `minos hunt` takes the right one by itself. */
+export function huntCommandOf(plan: Plan): string {
+  if (orElse(null, readProjectFile) !== null) return withContext("minos hunt", plan);
+
+  const { options, isEditedInPlace } = sourceOf(plan);
+  const isDefault = plan.system === optionNamed("system").default && signOfProject() === undefined;
+  const isNamed = isPath(plan.system) || namedSystems().has(plan.system);
+  const values: Partial<Record<OptionName, unknown>> = {
+    ...(isEditedInPlace === true ? { workload: plan.workload.name } : isNamed && !isDefault && { system: plan.system }),
+    ...options,
+  };
+
+  const words = runOptions.flatMap(({ name, flag }) => {
+    const value = values[name];
+    return typeof value === "string" ? `--${flag} ${quoted(value)}` : [];
+  });
+  return withContext(["minos hunt", ...words].join(" "), plan);
 }
 
 /** Makes the paths in a plan relative to the working directory, so that the plan also works in another checkout. */

@@ -82,7 +82,7 @@ interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
 }
 
 /** A line of text. One without a label goes on with the subject of the line before. */
-interface LabelledLine {
+export interface LabelledLine {
   readonly label: string;
   readonly text: string;
   /** Set for a command or a path. */
@@ -219,7 +219,7 @@ function batchesTable(batches: readonly ListedBatch[]): Html {
   return table(["folder", "verdict", "runs"], rows);
 }
 
-function definitionList(lines: readonly LabelledLine[]): Html {
+export function definitionList(lines: readonly LabelledLine[]): Html {
   const items = lines.map(({ label, text, isVerbatim }) => {
     const content = isVerbatim === true ? markup`<code>${text}</code>` : withCodeTags(text);
     return markup`${label !== "" && markup`<dt>${label}</dt>`}<dd>${content}</dd>`;

@@ -2,6 +2,7 @@
 // about many runs. `README.md` describes the parts and defines their terms.
 export { writeReport, type ReportInput, type StreamedReport } from "./build.js";
 export { campaignPage, resultsPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
+export { ciPage, type CiPage, type CiPageCheck } from "./ci-page.js";
 export type { FindCard } from "./campaign-finds.js";
 export type { Growth, PairCell } from "./campaign-reach.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";

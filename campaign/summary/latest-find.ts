@@ -5,11 +5,10 @@ import { UsageError } from "../../common/index.js";
 import { quoted } from "../../run/index.js";
 import { defaultFindsAmong, newFindsAmong } from "./finds.js";
 import { BatchFolder } from "../record/folder.js";
-import { isSimulatedHunt } from "../record/header.js";
 import { summaryOfFolders } from "./summary.js";
 
 export interface FindsToKeep {
-  /** The folder of their run. */
+  /** The folder of their run, or its replay file. */
   readonly run: string;
   /** The values of `--find` that name them. Absent unless the run has confirmed them by itself. */
   readonly numbers?: readonly number[] | undefined;
@@ -18,7 +17,7 @@ export interface FindsToKeep {
 }
 
 /**
- * Chooses the only find of the latest hunt on real nodes, or else its confirmed ones if they are all of one run. Known bugs do
+ * Chooses the only find of the latest hunt, or else its confirmed ones if they are all of one run. Known bugs do
  * not count. Throws UsageError if there is no such find.
  */
 export function findOfLatestHunt(resultsFolder: string): FindsToKeep {
@@ -27,12 +26,9 @@ export function findOfLatestHunt(resultsFolder: string): FindsToKeep {
   if (!existsSync(hunt)) throw new UsageError(`${resultsFolder} holds no hunt`, advice);
 
   const folder = BatchFolder.at(hunt);
-  if (isSimulatedHunt(folder.header))
-    throw new UsageError("the latest hunt was simulated", "name the replay file that it has written");
-
   const { finds } = summaryOfFolders([folder]);
   const open = newFindsAmong(finds).flatMap((find) =>
-    find.directory === undefined ? [] : [{ ...find, run: relative("", find.directory) }],
+    find.directory === undefined ? [] : [{ ...find, run: relative("", find.replay ?? find.directory) }],
   );
   const [first] = open;
   if (first === undefined) throw new UsageError("the latest hunt has no new find", advice);

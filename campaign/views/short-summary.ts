@@ -155,7 +155,7 @@ function commandsForFinds(summary: Summary, { isLatest = false }: SummaryContext
 
 /** `minos ci add` needs no folder for the default finds of the latest hunt. */
 function commandForFind(find: Find, isDefault: boolean): string | undefined {
-  const { keep, directory } = find;
+  const { keep, directory, replay } = find;
   if (!isDefault || keep === undefined || directory === undefined) return nextCommandOf(find);
-  return keep.replace(` ${quoted(fromHere(directory))}`, "").replace(/ --find \d+$/, "");
+  return keep.replace(` ${quoted(fromHere(replay ?? directory))}`, "").replace(/ --find \d+$/, "");
 }

@@ -5,33 +5,32 @@
 //   canary                 Minos falsifies some answers, to prove that the test can fail
 //   fixed seeds            the same simulated runs every time
 //   seeds of this commit   new simulated runs, until the budget ends
-import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { fromHere, messageOf, UsageError } from "../../common/index.js";
+import { UsageError } from "../../common/index.js";
 import {
-  rerunCommandOf,
+  checksOf,
   chosenRegressions,
+  CiPageFile,
   ciRows,
   commitHere,
-  unknownShareOfCi,
+  defaultRegressions,
   performChecks,
+  pointLatestAtFailure,
   readRegressions,
   resultsOfCi,
+  seconds,
   SetupWarnings,
-  checksOf,
-  defaultRegressions,
-  whyOf,
+  summariseCi,
+  withFiles,
   type CiResult,
   type Part,
-  type CheckResult,
-  type Results,
 } from "../../campaign/index.js";
-import { exitCodes, makeResultsFolder, writeJson, type ExitCode } from "../../run/index.js";
+import { makeResultsFolder, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption, resultsOption } from "../options.js";
-import { printRows, warningRows } from "../rows.js";
+import { printRows } from "../rows.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
@@ -80,35 +79,41 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
   const parts: readonly Part[] = options.only === undefined ? allParts : ["regressions"];
   makeResultsFolder(options.results);
 
+  const page = new CiPageFile(options.results);
   const warnings = new SetupWarnings();
+  const results: CiResult[] = [];
   const notice = "ending the current runs (press Ctrl-C again to quit at once)";
-  const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
+  const summary = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
     const surroundings = { executable: process.argv[1] ?? "", resultsFolder: options.results, signal, onProgress };
     const checks = await checksOf({ regressions, parts, commit: await commitHere() }, surroundings);
-    const performed = await warnings.gather(() =>
+    // After an interrupt, some checks have not been made, and count as unknown. So the allowed share of unknown results
+    // is then 0. Otherwise an interrupted test could pass.
+    const summarySoFar = () => summariseCi(results, signal.aborted ? 0 : allowedShare, warnings.list());
+
+    page.follow(checks, summarySoFar);
+    const performAll = () =>
       performChecks({
         checks,
         budgetMs,
         signal,
         onBegin: ({ name }) => terminal.status(`${name} …`),
-        onResult: ({ check, outcome, tookMs }) =>
-          terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
-      }),
-    );
-
-    const kept: CiResult[] = [];
-    for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
-    // After an interrupt, some checks have not been made, and count as unknown. So the allowed share of unknown results
-    // is then 0. Otherwise an interrupted test could pass.
-    return { kept, allowed: signal.aborted ? 0 : allowedShare };
+        async onResult(result) {
+          terminal.err(`${result.check.name}: ${result.outcome.kind} (${seconds(result.tookMs)})`);
+          results.push(await withFiles(result, options.results, terminal.err));
+        },
+      });
+    await warnings.gather(performAll).finally(() => page.stop());
+    return summarySoFar();
   });
 
-  const summary = resultsOfCi(results, allowed, warningRows(warnings));
-  printRows(ciRows(results, allowed, warningRows(warnings)), terminal);
-  terminal.document({ ...documentOf(results, summary, allowed), setup_warnings: warnings.list() });
-  terminal.results(summary);
-  return summary.exitCode;
+  const forTools = resultsOfCi(summary, page.path);
+  printRows(ciRows(summary, page.path), terminal);
+  terminal.document({ ...summary, lines: forTools.lines, page: page.path });
+  terminal.results(forTools);
+  page.finish(summary);
+  pointLatestAtFailure(summary, options.results);
+  return summary.exit_code;
 }
 
 /** Parses --allow-unknown into a share from 0 to 1. */
@@ -117,62 +122,4 @@ function parseAllowedUnknown(text = "0"): number {
   if (text === "" || !(percent >= 0 && percent <= 100))
     throw new UsageError(`--allow-unknown: "${text}" is not a percentage from 0 to 100`);
   return percent / 100;
-}
-
-/** Writes a violation's replay file, and stores the run with its report. */
-async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
-  const { check, outcome } = result;
-  if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
-  // Only a run that was made in memory becomes a replay file. A real run has written its report already.
-  const { unstored, report = null } = outcome;
-  if (unstored === undefined) return { ...result, replayFile: null, reportFile: report && fromHere(report) };
-
-  const folder = join(resultsFolder, "ci");
-  makeResultsFolder(folder);
-  const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
-  writeJson(replayFile, unstored.replayFile());
-
-  try {
-    const reportFile = await unstored.store(replayFile, resultsFolder);
-    return { ...result, replayFile, reportFile: relative(process.cwd(), reportFile) };
-  } catch (error) {
-    // The violation counts even without a report.
-    terminal.err(`no report: ${messageOf(error)}`);
-    return { ...result, replayFile, reportFile: null };
-  }
-}
-
-function passedOf(exitCode: ExitCode): boolean | "unknown" {
-  if (exitCode === exitCodes.valid) return true;
-  return exitCode === exitCodes.violation ? false : "unknown";
-}
-
-/** The document of `--json`. `allowed` is the share of runs that may end without a verdict. */
-function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, allowed: number): object {
-  return {
-    passed: passedOf(exitCode),
-    exit_code: exitCode,
-    unknown: unknownShareOfCi(results, allowed),
-    lines,
-    checks: results.map((result) => {
-      const { check, outcome, tookMs, replayFile, reportFile } = result;
-      return {
-        part: check.part,
-        name: check.name,
-        title: check.title,
-        system: check.system,
-        outcome: outcome.kind,
-        why: whyOf(outcome),
-        runs: "runs" in outcome ? (outcome.runs ?? 1) : 1,
-        took_ms: Math.round(tookMs),
-        again: rerunCommandOf(result),
-        replay: replayFile === null ? null : resolve(replayFile),
-        report: reportFile === null ? null : resolve(reportFile),
-        violation:
-          outcome.kind === "violated"
-            ? { class: outcome.violation.class, fingerprint: outcome.violation.fingerprint }
-            : null,
-      };
-    }),
-  };
 }

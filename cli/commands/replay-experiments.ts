@@ -9,7 +9,7 @@ import {
   type StoredExperiment,
 } from "../../campaign/index.js";
 import { fromHere } from "../../common/index.js";
-import { systemLabelOf } from "../../plan/index.js";
+import { huntCommandOf, systemLabelOf } from "../../plan/index.js";
 import { combineExitCodes, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { printRows, warningRows } from "../rows.js";
@@ -55,7 +55,7 @@ export async function printReplayOfExperiments(input: ExperimentsToReplay, termi
       ...warningRows(warnings),
       { label: "system", text: systemLabelOf(plan) },
       ...[...reports].map((report) => ({ label: "report", text: fromHere(report), isVerbatim: true })),
-      ...(exitCode === exitCodes.valid ? [{ label: "next", text: "minos hunt", isVerbatim: true }] : []),
+      ...(exitCode === exitCodes.valid ? [{ label: "next", text: huntCommandOf(plan), isVerbatim: true }] : []),
     ],
     terminal,
   );

@@ -1,9 +1,9 @@
 // The mode of runs in virtual time (`Mode` in campaign/extension.ts). A seed repeats such a run exactly, so a failure is
 // kept as a replay file, and one run of that file says whether the bug is still there.
 import {
+  assertBugOfBuild,
   assertViolation,
   noBuildsToCompare,
-  noKnownBad,
   type DraftInput,
   type Meter,
   type RegressionDraft,
@@ -13,7 +13,7 @@ import type { ModeWithCommands } from "../../cli/index.js";
 import { operationsOf } from "../../history/index.js";
 import { isVirtualBackend, sourceOf, systemNamed, withKnownBad } from "../../plan/index.js";
 import { runnerOf } from "./hunt/thread-runner.js";
-import { caseKind, createCaseRegression } from "./regressions/case-regression.js";
+import { caseKind, createCaseRegression, createProgramRegression } from "./regressions/case-regression.js";
 import { furtherChecks } from "./regressions/further-checks.js";
 import { createScheduleRegression, scheduleKind } from "./regressions/schedule-regression.js";
 import { violatedBy } from "./regressions/violated.js";
@@ -48,16 +48,18 @@ export const simulatedMode: ModeWithCommands = {
   loadReplay: async () => (await import("./replay/command.js")).simulatedReplay,
 };
 
-/** A Maelstrom program gets a regression of the kind `case`, and any other system one of the kind `schedule`. */
-async function draftRegression(repro: StoredRepro, { knownBad }: DraftInput): Promise<RegressionDraft> {
+/** With a known-bad build, the regression is of the kind `schedule`, and without one of the kind `case`. */
+async function draftRegression(repro: StoredRepro, input: DraftInput): Promise<RegressionDraft> {
   const { path, plan } = repro;
+  const { knownBad } = input;
   if (sourceOf(plan).isEditedInPlace) {
     const file = replayFileAt(path);
     if (file === null) throw noBuildsToCompare(path);
     assertViolation(repro);
-    return createCaseRegression(readReplayFile(file));
+    return createProgramRegression(readReplayFile(file));
   }
 
-  if (knownBad === null) throw noKnownBad(path);
-  return createScheduleRegression(path, { ...withKnownBad(plan, null), build: null }, knownBad);
+  if (knownBad !== null) return createScheduleRegression(path, { ...withKnownBad(plan, null), build: null }, knownBad);
+  assertBugOfBuild(repro);
+  return createCaseRegression(repro, input);
 }

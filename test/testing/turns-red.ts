@@ -8,8 +8,8 @@ import { buildSystem } from "../../system/index.js";
 import { minos, temporaryFolder } from "./minos.js";
 import { unwrapped } from "./unwrapped.js";
 
-/** A copy of the package with a deliberate bug in its system. */
-async function packageWithBug(id: string): Promise<string> {
+/** A copy of the package with a deliberate bug in the source of its store. `fix` takes that bug out again. */
+export async function packageWithBug(id: string): Promise<{ readonly root: string; fix(this: void): Promise<void> }> {
   const root = temporaryFolder();
   for (const name of ["package.json", "dist", "system", "cluster/scripts", "run/scripts"])
     cpSync(resolve(name), join(root, name), { recursive: true });
@@ -20,20 +20,21 @@ async function packageWithBug(id: string): Promise<string> {
   const path = join(root, "system", "store", file);
   const source = readFileSync(path, "utf8");
   expect(source.split(find)).toHaveLength(2);
-  writeFileSync(
-    path,
-    source.replace(find, () => replace),
-  );
-  const outDirectory = join(root, "dist", "build", "store");
-  await buildSystem({ sourceDirectory: join(root, "system", "store"), outDirectory });
-  return root;
+
+  const build = async (text: string): Promise<void> => {
+    writeFileSync(path, text);
+    const outDirectory = join(root, "dist", "build", "store");
+    await buildSystem({ sourceDirectory: join(root, "system", "store"), outDirectory });
+  };
+  await build(source.replace(find, () => replace));
+  return { root, fix: () => build(source) };
 }
 
 export function turnsRed(bugs: readonly (readonly [id: string, violationClass: string])[]): void {
   test.each(bugs)(
     "a change that brings %s back turns it red: class, sentence, fault, replay, report, in every form of output; the replay fails the same",
     async (id, violationClass) => {
-      const cwd = await packageWithBug(id);
+      const { root: cwd } = await packageWithBug(id);
       const name = id.toLowerCase();
       const program = join(cwd, "dist", "cli", "main.js");
       const args = [
@@ -50,11 +51,12 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
-      const [first, message, faults, system, , report, replay] = unwrapped(ended.out).split("\n");
+      const [first, message, faults, system, , page, report, replay] = unwrapped(ended.out).split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} in ${name}(?:: .*\\.)?$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(faults).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes?/);
       expect(system).toBe("system       the included store");
+      expect(page).toBe("all checks   results/ci/summary.html");
       expect(replay).toBe(`replay       minos replay results/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace(/^report +/, "") ?? ""))).toBe(true);
       const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay results`;

@@ -155,8 +155,12 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
   writeRegression(folder, { ...draft, file: regression }, patch);
 
   const requirements = kindOf(regression).requirementsOf?.(readRegression({ name: basename(folder), folder })) ?? [];
-  return { folder, regression, requirements, notes: draft.notes ?? [] };
+  const notes = [...(draft.notes ?? []), ...(knownBad === null ? [] : [whyGreen(knownBad)])];
+  return { folder, regression, requirements, notes };
 }
+
+const whyGreen = (knownBad: string): string =>
+  `minos ci is green from the start, because only ${knownBad} has this bug. It turns red if the bug gets into the system's source.`;
 
 /** Creates the regression in memory. `subject` is what it guards, unless that is the worst violation of the run. */
 async function draftOf(

@@ -18,6 +18,8 @@ export interface Check {
   readonly title: string;
   /** What is tested, if the check has a stored plan. */
   readonly system?: string | undefined;
+  /** The command that hunts for further bugs in that system. */
+  readonly hunt?: string | undefined;
   /** The file beside which GitHub shows an annotation about the check, if there is one. */
   readonly file: string | null;
   /**
@@ -38,33 +40,37 @@ export interface Check {
 /** A reported violation. `minos ci` adds its own classes, such as "slower". */
 export type FoundViolation = Pick<Violation, "message" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
 
-/** A violating run that has left no files, but can be repeated exactly. */
+/** A run that has left no files, but can be repeated exactly. */
 export interface UnstoredRun {
-  readonly operations: number;
   /** Says which faults were in force at the violation, and how large the run was. */
   readonly faults: string;
   /** The content of the run's replay file. */
   replayFile(): object;
-  /** Repeats the run with a folder, and resolves to the path of its report. `replayPath` names its replay file. */
-  store(replayPath: string, resultsFolder: string): Promise<string>;
+  /** Repeats the run with a folder, under this `name`, and resolves to the path of its report. `replayPath` names its replay file. */
+  store(replayPath: string, resultsFolder: string, name: string): Promise<string>;
 }
 
+/** The run that has decided a check. */
+export interface DecisiveRun {
+  /** The run itself, if it was made in memory. */
+  readonly unstored?: UnstoredRun;
+  readonly plan?: Partial<Plan>;
+  /** The path of its report, if it already has one. */
+  readonly report?: string;
+}
+
+export type Outcome = Ending & DecisiveRun;
+
 /** How a check has ended. `runs` counts the runs that it made, and `share` is the part of them without a verdict. */
-export type Outcome =
+type Ending =
   /** `leftOut` says which part of the check there was no time for. */
   | { readonly kind: "passed"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
   /** The current build has a violation. */
   | {
       readonly kind: "violated";
       readonly violation: FoundViolation;
-      /** The violating run, if it was made in memory. */
-      readonly unstored?: UnstoredRun;
       /** The command that shows the violation again, for a run that gets no replay file. */
       readonly again?: string;
-      /** The plan of the violating run. */
-      readonly plan?: Partial<Plan>;
-      /** The path of the run's report, if it already has one. */
-      readonly report?: string;
       /** What else is known, such as how many of the runs showed the violation. */
       readonly remarks?: readonly string[];
       /** Set if the violation is not the bug for which the regression was added. */
@@ -101,7 +107,7 @@ interface ChecksInput {
   /** The time for all checks together, or null for no limit. */
   readonly budgetMs: number | null;
   readonly onBegin?: (check: Check) => void;
-  readonly onResult: (result: CheckResult) => void;
+  readonly onResult: (result: CheckResult) => void | Promise<void>;
   readonly signal?: AbortSignal;
   /** The clock, which tests replace. Default: `performance.now`. */
   readonly nowMs?: () => number;
@@ -143,7 +149,7 @@ export async function performChecks(input: ChecksInput): Promise<readonly CheckR
     }
     const result = { check, outcome, tookMs };
     results.push(result);
-    onResult(result);
+    await onResult(result);
   }
   return results;
 }

@@ -21,6 +21,8 @@ export interface CiContext {
   readonly parkedIn?: string;
   /** Receives a sentence that says how far a series of real runs has come. */
   readonly onProgress?: (text: string) => void;
+  /** Receives each run of the current build when it has ended. */
+  readonly onCurrentRun?: (run: RunSummary) => void;
 }
 
 /** Lets the runs recognise the bugs that are parked in `root`. The faults of another regression may provoke them, which must not make it red. */
@@ -41,7 +43,7 @@ export interface ClusterRun {
 /** Makes these runs, several at a time if `workers` allows that, and yields each result when its run ends. */
 export async function* runOnClusters(
   runs: Iterable<ClusterRun>,
-  { executable, resultsFolder, signal, parkedIn }: CiContext,
+  { executable, resultsFolder, signal, parkedIn, onCurrentRun }: CiContext,
   workers: number | Parallel,
 ): AsyncGenerator<ClusterResult> {
   function* requests() {
@@ -50,12 +52,19 @@ export async function* runOnClusters(
       const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad)];
       if (seed !== undefined) args.push("--seed", String(seed));
       if (parkedIn !== undefined) args.push("--known-bugs", parkedIn);
-      yield { planFile, again: `minos run ${args.map(quoted).join(" ")}`, args: [...args, "--results", resultsFolder] };
+      yield {
+        planFile,
+        knownBad,
+        again: `minos run ${args.map(quoted).join(" ")}`,
+        args: [...args, "--results", resultsFolder],
+      };
     }
   }
 
-  for await (const [{ again, planFile }, run] of batch(requests(), { workers, executable, signal }))
+  for await (const [{ again, planFile, knownBad }, run] of batch(requests(), { workers, executable, signal })) {
+    if (knownBad === null) onCurrentRun?.(run);
     yield { ...run, outcome: outcomeOf(run, again, planFile) };
+  }
 }
 
 /** Makes one run, and waits for its end. */

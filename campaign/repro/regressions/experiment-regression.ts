@@ -106,13 +106,16 @@ function asViolated(
   { folder, parked }: ExperimentRegression,
   outcome: Extract<Outcome, { kind: "violated" }>,
 ): Outcome {
-  if (parked === true && outcome.isOtherBug !== true) return { kind: "parked", why: "it still fails as expected" };
+  if (parked === true && outcome.isOtherBug !== true)
+    return { kind: "parked", why: "it still fails as expected", ...reportOf(outcome) };
   return { ...outcome, again: commandOfRegression(folder, { withOthers: outcome.isOtherBug === true }) };
 }
 
-function asFixed({ folder }: ExperimentRegression, { why }: { readonly why: string }): Outcome {
+const reportOf = ({ report }: Outcome) => (report === undefined ? {} : { report });
+
+function asFixed({ folder }: ExperimentRegression, passed: Extract<Outcome, { kind: "passed" }>): Outcome {
   const advice = `remove "parked" from ${join(folder, "regression.json")}, so that this regression keeps it fixed`;
-  return { kind: "fixed", why: `the parked bug has not shown: ${why}; ${advice}` };
+  return { kind: "fixed", why: `the parked bug has not shown: ${passed.why}; ${advice}`, ...reportOf(passed) };
 }
 
 /** A regression that has passed must still fail on its known-bad build, if it has one. */

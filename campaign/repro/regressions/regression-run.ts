@@ -2,11 +2,12 @@
 import { dirname, join } from "node:path";
 import { groupBy } from "../../../checker/index.js";
 import { orElse } from "../../../common/index.js";
-import { systemLabelOf } from "../../../plan/index.js";
+import { huntCommandOf, systemLabelOf } from "../../../plan/index.js";
+import type { RunSummary } from "../../batch/run-summary.js";
 import { readRepro } from "../repro.js";
 import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
 import type { Regression, SharedRun } from "./regressions.js";
-import type { Check, Part } from "./check.js";
+import type { Check, Outcome, Part } from "./check.js";
 import { modes } from "../../modes.js";
 import { kindOf } from "./kinds.js";
 
@@ -22,15 +23,30 @@ export function regressionCheck(regression: Regression, context: CiContext, shar
     title,
     // A plan that cannot be read is reported when the check runs.
     system: orElse(undefined, () => systemOfRegression(folder)),
+    hunt: orElse(undefined, () => huntCommandOf(readRepro(folder).plan)),
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),
     hasOutcome: () => shared?.hasBegun === true,
-    perform() {
-      const withParked = withParkedBugsIn(dirname(folder), context);
-      return shared?.outcomeOf(regression, withParked) ?? kindOf(regression).perform(regression, withParked);
+    async perform() {
+      const runs: RunSummary[] = [];
+      const own = withParkedBugsIn(dirname(folder), {
+        ...context,
+        onCurrentRun: (run) => runs.push(run),
+      } satisfies CiContext);
+      const outcome = await (shared?.outcomeOf(regression, own) ?? kindOf(regression).perform(regression, own));
+      const report = outcome.report ?? tellingRunOf(outcome, runs)?.report;
+      return { ...outcome, ...(report !== undefined && { report }) };
     },
   };
+}
+
+/** Of the many runs behind an outcome, the one whose report explains it best. */
+function tellingRunOf({ kind }: Outcome, runs: readonly RunSummary[]): RunSummary | undefined {
+  const stored = runs.filter(({ report }) => report !== undefined);
+  const isClean = kind === "passed" || kind === "fixed";
+  const wanted = kind === "parked" ? false : isClean || "unknown";
+  return stored.findLast(({ valid }) => valid === wanted) ?? (kind === "violated" ? undefined : stored.at(-1));
 }
 
 /** The run of each regression that can share one. A regression whose plan cannot be read has none, and fails alone. */

@@ -83,7 +83,8 @@ function outcomeOf(
   run: ClusterResult,
   stray: SeenViolation | undefined,
 ): Outcome {
-  const ofRun = { ...(run.report !== undefined && { report: run.report }), runs: 1 };
+  const ofReport = run.report === undefined ? {} : { report: run.report };
+  const ofRun = { ...ofReport, runs: 1 };
   if (stray !== undefined) return { kind: "violated", violation: stray, isOtherBug: true, ...ofRun };
   if (result.kind === "failed") {
     const { violation } = result;
@@ -93,8 +94,8 @@ function outcomeOf(
   const { outcome } = run;
   const hasVerdict = outcome.kind === "passed" || outcome.kind === "violated";
   // A run whose experiments have all missed is unknown for that very reason, which only the experiment can name.
-  if (!hasVerdict && !(result.kind === "missed" && outcome.kind === "undecided")) return outcome;
+  if (!hasVerdict && !(result.kind === "missed" && outcome.kind === "undecided")) return { ...outcome, ...ofReport };
   return result.kind === "passed"
-    ? { kind: "passed", why: result.why, runs: 1 }
-    : { kind: "ineffective", why: result.why };
+    ? { kind: "passed", why: result.why, ...ofRun }
+    : { kind: "ineffective", why: result.why, ...ofReport };
 }

@@ -90,8 +90,9 @@ async function keepFind(plan: Plan, keeping: Keeping, tell: (kept: KeptRun) => v
   const shrunk = shrinks ? await shrinkCase(plan, keeping) : null;
   const smallest = shrunk?.judged ?? original;
 
-  const variationsMs = signal.aborted ? 0 : shrinkMs / 3;
-  const variations = isEditedInPlace ? await measureVariations(smallest.plan, tryRun, variationsMs) : undefined;
+  const timeIsUp = shrinkMs === 0 ? AbortSignal.abort() : AbortSignal.timeout(Math.ceil(shrinkMs / 3));
+  const measuring = AbortSignal.any([signal, timeIsUp]);
+  const variations = isEditedInPlace ? await measureVariations(smallest.plan, tryRun, measuring) : undefined;
   const replay = writeReplay(smallest, variations);
   const { directory, story, storyParts } = await runReplay(fromHere(file), {
     plan: smallest.plan,

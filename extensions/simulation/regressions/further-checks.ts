@@ -3,7 +3,7 @@
 // from the commit. A system, unlike a program, gets canaries too: runs in which Minos falsifies answers, to show that
 // the checker would notice a bug.
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
-import { subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
+import { sourceOf, subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
 import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../hunt/hunt.js";
 import { isOfKind, type Check, type CiContext, type Outcome, type Regression } from "../../../campaign/index.js";
@@ -41,10 +41,11 @@ interface Subject {
   readonly canaries: readonly Check[];
 }
 
-/** The systems that have a regression of the kind `schedule`, and can be simulated. */
+/** The systems that have a simulated regression, and are no Maelstrom programs. */
 async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
-  const schedules = regressions.filter(isOfKind(scheduleKind));
-  const systemNames = new Set(schedules.map(({ replay }) => replay.plan.system));
+  const simulated = [...regressions.filter(isOfKind(scheduleKind)), ...regressions.filter(isOfKind(caseKind))];
+  const plans = simulated.map(({ replay }) => replay.plan).filter((plan) => sourceOf(plan).isEditedInPlace !== true);
+  const systemNames = new Set(plans.map(({ system }) => system));
 
   const subjects: Subject[] = [];
   for (const name of systemNames) {

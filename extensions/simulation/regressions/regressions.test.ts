@@ -8,9 +8,11 @@ import { mutants } from "../../../system/store/mutants/index.js";
 import { addRegression } from "../../../campaign/repro/regressions/add-regression.js";
 import { junitOf, sarifOf } from "../../../campaign/results/files.js";
 import { annotationsOf } from "../../../campaign/results/github.js";
-import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "../../../campaign/repro/regressions/ci-report.js";
+import { ciLines, resultsOfCi } from "../../../campaign/repro/regressions/ci-report.js";
+import { summariseCi, type CiResult } from "../../../campaign/repro/regressions/ci-summary.js";
 import { regressionCheck } from "../../../campaign/repro/regressions/regression-run.js";
 import { knownBadBuildOf, type Regression } from "../../../campaign/repro/regressions/regressions.js";
+import { withKnownBad } from "../../../plan/index.js";
 import { scheduleKind, tryPlan, type ScheduleRegression } from "./schedule-regression.js";
 import { readRegressions } from "../../../campaign/index.js";
 import { violatedBy } from "./violated.js";
@@ -59,10 +61,10 @@ test("there is a regression for each mutant", () => {
 test("a regression passes while the system passes and its known-bad build fails", async () => {
   const result = await performed(m13());
   expect(result.outcome).toEqual({ kind: "passed", why: "M13 is still detected" });
-  expect(exitCodeOfCi([result])).toBe(0);
-  expect(ciLines([result])).toHaveLength(6);
-  expect(ciLines([result])).toContain("system     the included store");
-  expect(annotationsOf(resultsOfCi([result]), same)).toEqual([]);
+  expect(summariseCi([result]).exit_code).toBe(0);
+  expect(ciLines(summariseCi([result]))).toHaveLength(6);
+  expect(ciLines(summariseCi([result]))).toContain("system     the included store");
+  expect(annotationsOf(resultsOfCi(summariseCi([result])), same)).toEqual([]);
 });
 
 test("a known-bad build that is not detected, one of another class, and an event that is not reached each make a regression ineffective", async () => {
@@ -75,9 +77,11 @@ test("a known-bad build that is not detected, one of another class, and an event
   for (const [change, why] of weak) {
     const result = await performed({ ...m13(), ...change });
     expect(result.outcome).toMatchObject({ kind: "ineffective", why: expect.stringMatching(why) as unknown });
-    expect(exitCodeOfCi([result], 1)).toBe(2);
-    expect(ciLines([result])[1]).toMatch(/^why +unknown: ineffective/);
-    expect(ciLines([result])).toContain("rerun      minos ci --regressions system/store/regressions --only m13");
+    expect(summariseCi([result], 1).exit_code).toBe(2);
+    expect(ciLines(summariseCi([result]))[1]).toMatch(/^why +unknown: ineffective/);
+    expect(ciLines(summariseCi([result]))).toContain(
+      "rerun      minos ci --regressions system/store/regressions --only m13",
+    );
   }
 });
 
@@ -85,21 +89,22 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   const red = await violated(m13());
   const asleep: CiResult = { ...red, outcome: { kind: "ineffective", why: "a <reason>" }, replayFile: null };
   const results = [asleep, red];
-  expect(exitCodeOfCi(results)).toBe(1);
-  const lines = ciLines(results);
+  expect(summariseCi(results).exit_code).toBe(1);
+  const lines = ciLines(summariseCi(results));
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence in m13/);
   expect(lines[2]).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
   expect(lines.slice(-2)).toEqual([
     "report     results/hunt/1/report.html",
     "replay     minos replay results/ci/m13.replay.json",
   ]);
-  expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
-  expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");
-  const [first] = annotationsOf(resultsOfCi(results), same);
+  expect(junitOf("ci", resultsOfCi(summariseCi(results)))).toMatch(/failures="1" errors="1" skipped="0"/);
+  expect(junitOf("ci", resultsOfCi(summariseCi(results)))).toContain("a &lt;reason&gt;");
+  expect(junitOf("ci", resultsOfCi(summariseCi(results)))).toContain("report: results/hunt/1/report.html");
+  const [first] = annotationsOf(resultsOfCi(summariseCi(results)), same);
   expect(first).toMatch(
     /^::error file=.*m13\/regression.json,title=m13%3A replica divergence::.*%0Aminos replay results/,
   );
-  expect(sarifOf("ci", resultsOfCi(results), "0.1.0", same)).toMatchObject({
+  expect(sarifOf("ci", resultsOfCi(summariseCi(results)), "0.1.0", same)).toMatchObject({
     version: "2.1.0",
     runs: [
       {
@@ -123,6 +128,7 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
     classes: ["replica divergence"],
     events: { "receive Accept": 1 },
   });
+  expect(made.notes).toEqual([expect.stringContaining("green from the start, because only M13 has this bug")]);
   const [regression] = readRegressions(root);
   if (regression === undefined) throw new Error("nothing was written");
   expect((await performed(regression)).outcome.kind).toBe("passed");
@@ -131,6 +137,17 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
     /no violation on the known-bad build C1/,
   );
   expect(readRegressions(root)).toHaveLength(1);
+});
+
+test("a run whose bug the current build lacks needs a known-bad build", async () => {
+  const root = folder();
+  const { replay } = m13();
+  const from = join(root, "fixed.replay.json");
+  writeFileSync(from, JSON.stringify({ ...replay, plan: withKnownBad(replay.plan, null) }));
+
+  await expect(addRegression({ ...context, root, from })).rejects.toThrow(
+    "the current build does not show the violation",
+  );
 });
 
 test("a regression that asks for no event, or is of no known kind, is refused as damaged: it would pass by doing nothing", () => {

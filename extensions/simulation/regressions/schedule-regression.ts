@@ -38,7 +38,7 @@ import { huntFromBase } from "../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 import { withoutFaults, faultsOf } from "../../../nemesis/index.js";
-import { violatedBy } from "./violated.js";
+import { decidedBy, violatedBy } from "./violated.js";
 import { deterministicOf } from "../systems.js";
 
 const { withKnownBad: fieldsWithKnownBad, strings, integerFrom } = regressionFields;
@@ -152,9 +152,9 @@ async function performSchedule(regression: ScheduleRegression): Promise<Outcome>
     return violatedBy(violation, current.judged);
   }
 
-  if (suspicionOf(verdict) !== null) return { kind: "suspect", why: verdict.summary };
+  if (suspicionOf(verdict) !== null) return { kind: "suspect", why: verdict.summary, ...decidedBy(current.judged) };
   if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
-    return { kind: "undecided", why: verdict.summary };
+    return { kind: "undecided", why: verdict.summary, ...decidedBy(current.judged) };
 
   const why =
     describeMissingEvents("the current build", current.events, regression.events) ??
@@ -248,7 +248,7 @@ export async function createScheduleRegression(from: string, plan: Plan, knownBa
     throw new UsageError(
       `the system does not pass ${from}: ${verdict.summary}`,
       verdict.valid === false
-        ? "fix the bug first, because this regression must pass when it is added"
+        ? "leave out --known-bad for a regression that is red until the fix, or fix the bug first"
         : "a regression needs a run that is valid on the current build; hunt with another seed, and add that run",
     );
 

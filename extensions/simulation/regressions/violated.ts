@@ -1,5 +1,5 @@
-// The outcome of a check of `minos ci` whose simulated run has a violation.
-import type { FoundViolation, Outcome } from "../../../campaign/index.js";
+// The outcome of a check of `minos ci` whose simulated run has not passed.
+import type { DecisiveRun, FoundViolation, Outcome } from "../../../campaign/index.js";
 import { plural } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { buildOf, loadBuild } from "../../../plan/index.js";
@@ -8,19 +8,25 @@ import { replayOf, runReplay } from "../replay/replay-file.js";
 import type { JudgedSimulation } from "../run/simulate-and-judge.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 
-export function violatedBy(violation: FoundViolation, judged: JudgedSimulation): Outcome & { kind: "violated" } {
-  const { plan, verdict } = judged;
+export const violatedBy = (violation: FoundViolation, judged: JudgedSimulation): Outcome & { kind: "violated" } => ({
+  kind: "violated",
+  violation,
+  ...decidedBy(judged, violation.timeNs),
+});
+
+/** Lets `minos ci` store a simulated run with its report. `timeNs` is the time of its violation, if it has one. */
+export function decidedBy(judged: JudgedSimulation, timeNs: number | null = null): DecisiveRun {
+  const { plan } = judged;
   const unstored = {
-    operations: verdict.counts.operations,
-    faults: faultLine(violation.timeNs ?? null, judged),
+    faults: faultLine(timeNs, judged),
     replayFile: () => replayOf(judged),
-    async store(replayPath: string, resultsFolder: string) {
+    async store(replayPath: string, resultsFolder: string, name: string) {
       const system = await loadBuild(buildOf(plan), plan.on);
-      const { directory } = await runReplay(replayPath, { plan, system, resultsFolder, observer: silentObserver });
-      return directory.reportFile;
+      const options = { plan: { ...plan, name }, system, resultsFolder, observer: silentObserver };
+      return (await runReplay(replayPath, options)).directory.reportFile;
     },
   };
-  return { kind: "violated", violation, plan, unstored };
+  return { plan, unstored };
 }
 
 function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulation): string {

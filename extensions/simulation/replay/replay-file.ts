@@ -57,7 +57,7 @@ const resultFields = v.object({
   node: v.exactOptional(v.string()),
   /** Only for a program: the options of the hunt that found this run. */
   hunt: v.exactOptional(loadSchema),
-  /** Only for a program: of `runs` runs with other timings, `shown` had a violation too (see `variations.ts`). */
+  /** Only for a program and for a regression: of `runs` runs with other timings, `shown` had a violation too (see `variations.ts`). */
   variations: v.exactOptional(v.object({ shown: v.number(), runs: v.number() })),
 });
 

@@ -1,5 +1,5 @@
-// Tells whether a bug of a Maelstrom program is fixed. A case is the shrunk failing run that a hunt has found. Any
-// change of the program shifts its timing, so the case alone may pass although the bug is still there. So Minos also
+// Tells whether a bug is fixed if no known-bad build has it. A case is a failing run, mostly one that a hunt has shrunk. Any
+// change of the system shifts its timing, so the case alone may pass although the bug is still there. So Minos also
 // runs variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
 import { noFailure, noRequirements, type Plan } from "../../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../hunt/guard.js";
@@ -23,19 +23,18 @@ const seedStep = 104_729;
 export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: seedStep });
 
 /**
- * Counts how many variations of a case show any violation while the program still has the bug. The case's replay file
+ * Counts how many variations of a case show any violation while the system still has the bug. The case's replay file
  * stores that count. The more variations failed before a fix, the more it means if none fails after it. The count ends
- * early at a run that ends with an error, or after `limitMs`.
+ * early at a run that ends with an error, or when `signal` is aborted.
  */
-export async function measureVariations(plan: Plan, tryRun: TryRun, limitMs: number) {
-  const untilMs = performance.now() + limitMs;
+export async function measureVariations(plan: Plan, tryRun: TryRun, signal: AbortSignal) {
   const runner = oneByOne(async (_, seed) => {
     const run = await tryRun({ ...plan, seed });
     return run.error === undefined ? run : null;
   });
 
   const seeds = [...variationSeeds(plan, variationCount + 1)].slice(1);
-  const until = (): boolean => performance.now() >= untilMs;
+  const until = (): boolean => signal.aborted;
   const tally = await repeat({ plan, signature: noFailure }, { runner, seeds, until });
   return { shown: violatedRuns(tally), runs: allRuns(tally) };
 }
@@ -56,15 +55,17 @@ const quietPlanOf = (plan: Plan): Plan => ({
 export type Retried =
   /** `plan` has failed. With `isWithoutFaults`, it is no variation of the case, but the extra run without faults. */
   | { readonly kind: "violated"; readonly plan: Plan; readonly isWithoutFaults: boolean }
-  | { readonly kind: "passed" | "undecided" | "suspect"; readonly why: string };
+  /** `plan` has got no verdict. */
+  | { readonly kind: "undecided" | "suspect"; readonly why: string; readonly plan: Plan }
+  | { readonly kind: "passed"; readonly why: string };
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
   // The plan of the latest run: the runner below updates its seed. After a violation, it is the plan that has failed.
   let plan = { ...file.plan, requirements: noRequirements };
-  // The first reason for an unknown verdict. A run that is unknown only because it is small does not count.
-  let unknownReason = null as string | null;
-  let suspectSummary = null as string | null;
+  // The first run with an unknown verdict. A run that is unknown only because it is small does not count.
+  let unknown = null as { why: string; plan: Plan } | null;
+  let suspect = null as { why: string; plan: Plan } | null;
   const runner = oneByOne(async (_, seed) => {
     plan = { ...plan, seed };
     return assertHasVerdict(await tryRun(plan));
@@ -77,8 +78,8 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
       seeds: variationSeeds(plan, variationCount + 1),
       until: (soFar) => violatedRuns(soFar) > 0,
       onRun: (run) => {
-        if (run.valid !== true && !isOnlySmall(run)) unknownReason ??= run.summary;
-        if (suspicionOf(run) !== null) suspectSummary ??= run.summary;
+        if (run.valid !== true && !isOnlySmall(run)) unknown ??= { why: run.summary, plan };
+        if (suspicionOf(run) !== null) suspect ??= { why: run.summary, plan };
       },
     },
   );
@@ -90,11 +91,13 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   const faultlessPlan = quietPlanOf(file.plan);
   const faultless = assertHasVerdict(await tryRun(faultlessPlan));
   if (faultless.valid === false) return { kind: "violated", plan: faultlessPlan, isWithoutFaults: true };
-  if (suspicionOf(faultless) !== null) suspectSummary ??= faultless.summary;
-  if (suspectSummary !== null) return { kind: "suspect", why: suspectSummary };
-  if (faultless.valid !== true)
-    unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${faultless.summary}`;
-  if (unknownReason !== null) return { kind: "undecided", why: unknownReason };
+  if (suspicionOf(faultless) !== null) suspect ??= { why: faultless.summary, plan: faultlessPlan };
+  if (suspect !== null) return { kind: "suspect", ...suspect };
+  if (faultless.valid !== true) {
+    const why = `no violation in ${tried}, but a run without faults is not valid. ${faultless.summary}`;
+    unknown ??= { why, plan: faultlessPlan };
+  }
+  if (unknown !== null) return { kind: "undecided", ...unknown };
 
   const { shown = 0, runs = 0 } = file.variations ?? {};
   const before =
