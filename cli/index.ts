@@ -29,3 +29,4 @@ export { flagOf, joinRepeated, optionsFrom } from "./run-options.js";
 export type { CommandTerminal, Terminal } from "./terminal.js";
 export { printVerdict } from "./verdict-text.js";
 export { visible } from "./visible.js";
+export { refuseOptions } from "./unused-options.js";

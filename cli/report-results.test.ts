@@ -124,7 +124,7 @@ test("a damaged run, a half-written run and a damaged campaign are listed, and a
 
 test.each([
   ["a folder without runs gets no page", [], "results is not a run, and holds no runs"],
-  ["a folder has no picture", ["--svg", "a.svg"], "--svg needs a single run"],
+  ["a folder has no picture", ["--svg", "a.svg"], "--svg has no effect on results, which is not a single run"],
 ])("%s", async (_, args, reason) => {
   const { code, err } = await folderWith({ "results/notes.txt": "" }).minos("report", "results", ...args);
 

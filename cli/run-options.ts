@@ -8,6 +8,7 @@ import { Option, type Command } from "commander";
 import {
   backendNames,
   givenOptions,
+  isVirtualBackend,
   readPlanFile,
   assertNoCode,
   sourceOf,
@@ -16,6 +17,7 @@ import {
 } from "../plan/index.js";
 import { UsageError, parseDuration } from "../common/index.js";
 import {
+  batchVariable,
   optionGroups,
   optionNamed,
   parseOption,
@@ -26,6 +28,7 @@ import {
 } from "../run/index.js";
 import { contextOption, resultsOption } from "./options.js";
 import { jsonHelp } from "./terminal.js";
+import { refuseOptions } from "./unused-options.js";
 
 /** The options whose flag may be repeated. */
 const repeatableOptions: readonly OptionName[] = ["settings", "compose", "kubernetes", "profile"];
@@ -94,6 +97,16 @@ export function addClusterOptions(command: Command): Command {
       "--base-image <image>",
       "With --on docker, the base image of the nodes. (default: an image made from this machine's Node.js)",
     );
+}
+
+/** Throws UsageError for an option of `addClusterOptions` that none of these backends reads. */
+export function refuseUnusedClusterOptions(command: Command, backends: readonly string[]): void {
+  // A campaign passes its options on to all its runs, and has made this check for them together.
+  if (batchVariable in process.env) return;
+
+  if (backends.every((on) => isVirtualBackend(on)))
+    refuseOptions(command, ["context", "toxiproxy", "base-image", "crash-point-file"], "in a simulation");
+  if (backends.every((on) => on === "local")) refuseOptions(command, ["context", "base-image"], "on local processes");
 }
 
 const camelCase = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());

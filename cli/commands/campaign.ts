@@ -58,6 +58,7 @@ import {
   withSystemIfRequired,
   addFreezeOptions,
   freezeForMs,
+  refuseUnusedClusterOptions,
   type RunFlags,
   type FreezeFlags,
 } from "../run-options.js";
@@ -68,6 +69,7 @@ import { runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 import { faultsOf } from "../../nemesis/index.js";
+import { refuseOptions, refuseOptionsBut } from "../unused-options.js";
 
 interface CampaignOptions extends RunFlags, FreezeFlags {
   readonly parallel?: string;
@@ -125,7 +127,8 @@ export function registerCampaign(command: Command, session: Session): void {
     async (file: string | undefined, options: CampaignOptions) => {
       let fromFile: Campaign | null = null;
       try {
-        if (file !== undefined && options.resume === undefined) fromFile = await readCampaign(file);
+        refuseUnusedOptions(command, file, options);
+        if (file !== undefined) fromFile = await readCampaign(file);
         session.exitCode = await performCampaign(
           fromFile,
           options,
@@ -139,6 +142,35 @@ export function registerCampaign(command: Command, session: Session): void {
     },
   );
 }
+
+/** A resumed campaign takes all other options from its folder. */
+// prettier-ignore
+const optionsOfResume = [
+  "resume", "parallel", "budget", "events", "dry-run", "results", "junit", "sarif", "context", "allow-code", "require-system",
+];
+
+function refuseUnusedOptions(command: Command, file: string | undefined, options: CampaignOptions): void {
+  if (options.resume !== undefined) {
+    const hint = "a resumed campaign keeps the runs with which it began; start a new one to change them";
+    if (file !== undefined) throw new UsageError(`${file} has no effect with --resume`, hint);
+    // --job has a message of its own, which says how a shard is resumed.
+    refuseOptionsBut(command, [...optionsOfResume, "job"], "with --resume", hint);
+  }
+  if (file !== undefined) refuseOptions(command, ["name"], "with a campaign file", "set `name` in the file");
+  if (file !== undefined || !isSingleRun(options))
+    refuseOptions(
+      command,
+      ["explain"],
+      "on many runs",
+      "explain one of them afterwards, with: minos check RUN --explain",
+    );
+  if (typeof options["on"] === "string") refuseUnusedClusterOptions(command, [options["on"]]);
+}
+
+const isSingleRun = (options: CampaignOptions): boolean =>
+  Object.keys(splitAxes(options).axes).length === 0 &&
+  options.canary !== true &&
+  campaignOnlyOptions.every((name) => options[name] === undefined);
 
 async function performCampaign(
   fromFile: Campaign | null,
@@ -180,11 +212,7 @@ async function performCampaign(
   if (options.parallel !== undefined) parallelFrom(options.parallel);
 
   if (options.dryRun === true) return printRuns({ plans: [planFieldsOf(options)], cells }, options, terminal);
-  const isSingleRun =
-    Object.keys(axes).length === 0 &&
-    options.canary !== true &&
-    campaignOnlyOptions.every((name) => options[name] === undefined);
-  if (isSingleRun) return performSingleRun(options, terminal);
+  if (isSingleRun(flags)) return performSingleRun(options, terminal);
 
   // This run is prepared only to find the campaign's name. It has no faults, because each cell may choose its own.
   const prepared = await prepareRun(

@@ -26,6 +26,7 @@ import { allowCodeOption, findOption } from "../options.js";
 import { printRows, warningRows } from "../rows.js";
 import { showMeasuring } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
+import { optionNamesOf, refuseOptionsBut } from "../unused-options.js";
 
 /** Options of the parent command, minos ci. */
 interface SharedFlags {
@@ -45,7 +46,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
   ci.command("add")
     .summary("keep a failed run as a regression")
     .description(
-      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. A find that is confirmed needs no further run. Minos repeats any other run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. For a run on real nodes, add the run before you fix its bug, or at least shrink it before the fix. The replay file of a Maelstrom program can be added at any time. In every other case, name a build that still has the bug with --known-bad.",
+      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. A find that is confirmed needs no further run. Minos repeats any other run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. So add the run before you fix its bug, and the regression is red until the fix. After the fix, name a build that still has the bug with --known-bad. A shrunk run on real nodes and the replay file of a Maelstrom program can be added at any time.",
     )
     .argument(
       "[run]",
@@ -71,7 +72,8 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
       ).conflicts(["knownBad", "measure"]),
     )
     .addOption(allowCodeOption())
-    .action(async (path: string | undefined, flags: AddFlags) => {
+    .action(async (path: string | undefined, flags: AddFlags, add: Command) => {
+      refuseOptionsBut(add, [...optionNamesOf(add), "regressions", "budget", "results", "context"], "on minos ci add");
       const shared = ci.opts<SharedFlags>();
       const chosen = path === undefined ? findOfLatestHunt(shared.results) : { run: path, otherCount: 0 };
       const numbers = flags.find === undefined ? {} : { numbers: [flags.find], otherCount: 0 };
@@ -84,7 +86,8 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
       "Repair regressions that no longer detect their bug, which can happen when the system's code changes. Minos searches for each bug again in its known-bad build, and keeps the run that shows it. Each search takes up to 2 minutes, unless you give another --budget.",
     )
     .argument("[name...]", "The regressions to renew. (default: all that no longer detect their bug)")
-    .action(async (names: readonly string[]) => {
+    .action(async (names: readonly string[], _: unknown, renew: Command) => {
+      refuseOptionsBut(renew, ["regressions", "budget"], "on minos ci renew");
       session.exitCode = await performRenew(names, ci.opts<SharedFlags>(), session.terminal);
     });
 }

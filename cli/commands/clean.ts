@@ -10,6 +10,7 @@ import type { Session } from "../cli.js";
 import { partsOfCommands, type CleanRequest } from "../extension.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
+import { refuseOptionsBut } from "../unused-options.js";
 
 export function registerClean(command: Command, session: Session): void {
   command
@@ -29,7 +30,10 @@ export function registerClean(command: Command, session: Session): void {
     .option("--dry-run", "With --older, list what would be removed, but remove nothing.")
     .action(async (options: CleanOptions) => {
       const { terminal } = session;
-      if (options.older !== undefined) return removeOld(options.older, options, terminal);
+      if (options.older !== undefined) {
+        refuseOptionsBut(command, ["older", "results", "dry-run"], "with --older, which removes only stored results");
+        return removeOld(options.older, options, terminal);
+      }
       if (options.dryRun === true)
         throw new UsageError(
           "--dry-run works only together with --older",

@@ -20,6 +20,7 @@ import {
 } from "../findings.js";
 import { doctorLines } from "../doctor-text.js";
 import type { Terminal } from "../terminal.js";
+import { refuseOptions } from "../unused-options.js";
 
 export function registerDoctor(command: Command, session: Session): void {
   command
@@ -28,6 +29,9 @@ export function registerDoctor(command: Command, session: Session): void {
     )
     .option("--system <name>", "Check what this system needs, and list the faults that it does not support.")
     .action(async (flags: DoctorFlags) => {
+      // The check of a compose file or of manifests replaces that of a system.
+      const subject = ["compose", "kubernetes", "context"].find((name) => command.getOptionValueSource(name) === "cli");
+      if (subject !== undefined) refuseOptions(command, ["system"], `with --${subject}`);
       session.exitCode = await performDoctor(flags, session.terminal);
     });
 }

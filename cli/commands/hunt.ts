@@ -11,7 +11,7 @@ import { quoted } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { modesWithCommands, type HuntOfMode } from "../extension.js";
 import { labelled } from "../labelled.js";
-import { addClusterOptions, flagOf, joinRepeated } from "../run-options.js";
+import { addClusterOptions, flagOf, joinRepeated, refuseUnusedClusterOptions } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
@@ -19,6 +19,7 @@ import { realHunt, optionsForRealNodes } from "./hunt-real.js";
 
 /** The parsed options. `budget` and `shrinkBudget` are in milliseconds. */
 export interface HuntFlags {
+  readonly on?: string;
   readonly seed?: number;
   readonly runs?: number;
   readonly budget?: number;
@@ -49,7 +50,7 @@ export interface HuntFlags {
 // prettier-ignore
 const fixedAtStart = [
   "seed", "runs", "timeLimit", "rate", "system", "program", "nodes", "concurrency", "keys", "nemesis", "set",
-  "workload", "consistency", "mutant", "keepGoing", "shard", "job",
+  "workload", "consistency", "mutant", "keepGoing", "shard", "job", "toxiproxy", "baseImage",
 ];
 
 /** The help for the options of `minos run` that have other defaults in a hunt. */
@@ -168,6 +169,7 @@ export function registerHunt(command: Command, session: Session): void {
       try {
         assertShardFits(flags);
         const hunt = await huntFor(flags);
+        refuseUnusedClusterOptions(command, [hunt === realHunt ? (flags.on ?? "auto") : "simulation"]);
         session.exitCode = await hunt.perform(flags, session.terminal);
       } catch (error) {
         // With --job, the error is also left in the job's folder, where `minos merge` finds it.

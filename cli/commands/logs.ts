@@ -23,6 +23,7 @@ import type { Session } from "../cli.js";
 import { durationOption } from "../options.js";
 import type { CommandTerminal, Terminal } from "../terminal.js";
 import { visible } from "../visible.js";
+import { refuseOptions } from "../unused-options.js";
 
 interface LogOptions {
   readonly around?: string;
@@ -54,6 +55,7 @@ export function registerLogs(command: Command, session: Session): void {
     .option("--errors", "Also show the operations of clients that failed, or whose outcome is not known (info).")
     .action(async (path: string, options: LogOptions) => {
       const { terminal } = session;
+      if (options.around === undefined) refuseOptions(command, ["window"], "without --around");
       const directory = runWithHistoryAt(path);
       const wantsEachLine = options.grep !== undefined || options.errors === true || terminal.json;
       const report = options.around === "violation" && !wantsEachLine ? readReport(directory) : null;

@@ -1,5 +1,6 @@
 // minos replay for the folder of a run on real nodes. campaign/repro/trials/ repeats the find, and this file says what
 // came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
+import type { Command } from "commander";
 import {
   describeRate,
   percentAtLeast,
@@ -15,7 +16,7 @@ import {
   type StoredRepro,
 } from "../../campaign/index.js";
 import { fromHere, formatDuration, plural } from "../../common/index.js";
-import { commandOnFile, assertNoCode, systemLabelOf } from "../../plan/index.js";
+import { commandOnFile, assertNoCode, huntCommandOf, systemLabelOf } from "../../plan/index.js";
 import { exitCodeOf, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
@@ -26,6 +27,7 @@ import type { ReplayOfMode } from "../extension.js";
 import { durationOption, findOption } from "../options.js";
 import { printReplayOfExperiments } from "./replay-experiments.js";
 import type { SharedReplayFlags } from "./replay.js";
+import { refuseOptions } from "../unused-options.js";
 
 interface ReplayFindFlags extends SharedReplayFlags {
   /** In milliseconds. */
@@ -47,16 +49,19 @@ export const realReplay: ReplayOfMode = {
         "For a run on real nodes, test this version of the system, such as one that has the fix.",
       );
   },
-  perform: (repro, command, terminal) => replayOnRealNodes(repro, command.opts<ReplayFindFlags>(), terminal),
+  perform: replayOnRealNodes,
 };
 
 /** The exit code is 1 if a run has a violation, 0 if the bug is gone with 95 % confidence, and otherwise 2. */
-async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, terminal: Terminal) {
+async function replayOnRealNodes(repro: StoredRepro, command: Command, terminal: Terminal) {
+  const flags = command.opts<ReplayFindFlags>();
   if (flags.allowCode !== true) assertNoCode(repro.plan, repro.path);
   const plan = withChanges(repro.plan, flags);
   const experiments = experimentsIn(repro, flags.find);
-  if (experiments.length > 0)
+  if (experiments.length > 0) {
+    refuseOptions(command, ["budget"], "on a confirmed experiment, which one run repeats");
     return printReplayOfExperiments({ path: repro.path, plan, experiments, resultsFolder: flags.results }, terminal);
+  }
 
   const find = await readFind({ ...repro, plan });
   for (const line of folded("recorded", find.summary)) terminal.err(line);
@@ -145,7 +150,7 @@ function answerOf(
   }
   if (replayed.valid === true) {
     const text = `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`;
-    return { lines: folded("FIXED", text), next: "minos hunt" };
+    return { lines: folded("FIXED", text), next: huntCommandOf(plan) };
   }
 
   if (replayed.doubt !== null)

@@ -19,6 +19,7 @@ import { outputOption } from "../options.js";
 import { reportResults } from "../report-results.js";
 import type { Terminal } from "../terminal.js";
 import { ednWriter } from "../../history/index.js";
+import { refuseOptionsBut } from "../unused-options.js";
 
 /** The options that name a file to write. */
 const outputs = {
@@ -28,7 +29,7 @@ const outputs = {
   edn: "Write the history in the format of Jepsen's history.edn. A long run does not write that file by itself.",
 };
 
-const optionsOfOneRun = ["svg", "png", "edn", "issue"] as const;
+const optionsOfOneRun = [...Object.keys(outputs), "issue", "include"];
 
 interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof outputs, string>> {
   readonly issue?: true;
@@ -55,10 +56,11 @@ export function registerReport(command: Command, session: Session): void {
       (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
     );
   for (const [name, meaning] of Object.entries(outputs)) command.addOption(outputOption(`--${name} <file>`, meaning));
-  withJudgeOptions(command).action((path: string, options: ReportOptions) => performReport(path, options, session));
+  withJudgeOptions(command).action((path: string) => performReport(path, command, session));
 }
 
-async function performReport(path: string, options: ReportOptions, session: Session): Promise<void> {
+async function performReport(path: string, command: Command, session: Session): Promise<void> {
+  const options = command.opts<ReportOptions>();
   const { terminal } = session;
   if (options.png !== undefined && findChromium() === null) {
     const message = "--png needs Chromium or Chrome, and Minos found neither on PATH or in MINOS_CHROMIUM";
@@ -70,15 +72,19 @@ async function performReport(path: string, options: ReportOptions, session: Sess
 
   const run = runAt(path);
   if (run === null && isFolderOfResults(path)) {
-    const misplaced = optionsOfOneRun.find((name) => options[name] !== undefined);
-    if (misplaced !== undefined)
-      throw new UsageError(
-        `--${misplaced} needs a single run, and ${path} is not one`,
-        "name a run, such as results/latest",
-      );
+    const situation = `on ${path}, which is not a single run`;
+    refuseOptionsBut(command, ["html"], situation, "name a run, such as results/latest");
     reportResults(path, options.html, terminal);
     return;
   }
+
+  if (run !== null)
+    refuseOptionsBut(
+      command,
+      optionsOfOneRun,
+      "on a stored run, which has its verdict",
+      "to judge it in another way, use minos check",
+    );
 
   const settings = await judgeSettings(options);
   const built = await endedBySignals(() =>

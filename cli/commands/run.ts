@@ -1,6 +1,6 @@
 // minos run: makes one run, shows its progress, and prints the verdict and the path of the report.
 // ../run-options.ts declares most of its options, and ../perform-run.ts carries it out.
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { prepareRun } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { printDryRun } from "../dry-run.js";
@@ -10,6 +10,7 @@ import {
   clusterSettingsFrom,
   addFreezeOptions,
   freezeForMs,
+  refuseUnusedClusterOptions,
   type RunFlags,
   type FreezeFlags,
 } from "../run-options.js";
@@ -31,9 +32,11 @@ export function registerRun(command: Command, session: Session): void {
       "--crash-point-file <file>",
       "Remember in this file at which crash points Minos has killed nodes, so that later runs prefer the untried ones. A crash point is a place where a node changes a file or writes a log line.",
     )
-    .option(
-      "--dry-run",
-      "Check the options and the client, but start no node. Minos prints the roles of the nodes and the faults that they support.",
+    .addOption(
+      new Option(
+        "--dry-run",
+        "Check the options and the client, but start no node. Minos prints the roles of the nodes and the faults that they support.",
+      ).conflicts(["junit", "sarif"]),
     )
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
@@ -46,6 +49,7 @@ export function registerRun(command: Command, session: Session): void {
 
       const prepared = await prepareRun(requestFrom(options), clusterSettingsFrom(options));
       const { plan } = prepared;
+      refuseUnusedClusterOptions(command, [plan.on]);
       const runOptions = { freezeForMs: freezeForMs(options, plan), memory: options.crashPointFile ?? null };
       announce(plan, terminal);
       session.exitCode = await runAndPrint({ ...prepared, ...runOptions }, options, terminal);

@@ -64,6 +64,7 @@ import {
   labelled,
   notesTo,
   printVerdict,
+  refuseOptions,
   type ReplayOfMode,
   type SharedReplayFlags,
   type Terminal,
@@ -88,6 +89,10 @@ export const simulatedReplay: ReplayOfMode = {
   addOptions,
   async perform(repro, command, terminal) {
     const flags = command.opts<ReplayFlags>();
+    if (flags.on === "simulation") refuseOptions(command, ["runs", "rate", "context"], "in a simulation");
+    else refuseOptions(command, ["trace", "context"], "on local processes or containers");
+    if (flags.trace !== true) refuseOptions(command, ["from", "to", "node", "key", "all"], "without --trace");
+
     const replay = await withOptions(repro, flags);
     return flags.on === "simulation"
       ? simulateReplay(replay, flags, terminal)
