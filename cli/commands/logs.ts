@@ -77,7 +77,9 @@ async function queryOf(
   verdict?: Verdict,
 ): Promise<LogQuery> {
   const plan = readStoredPlan(directory);
-  if (plan.on === "simulation")
+  // The failed operations and the faults of a simulated run can be shown without any log.
+  const isSimulated = plan.on === "simulation";
+  if (isSimulated && (options.errors !== true || (options.node ?? options.grep) !== undefined))
     throw new UsageError(
       sourceOf(plan).tracesMessages
         ? "in virtual time, the trace holds the standard error of the nodes"
@@ -85,7 +87,7 @@ async function queryOf(
       `to see what happened inside the nodes, run: minos trace ${path}`,
     );
 
-  const known = storedLogSources(directory).map(({ name }) => name);
+  const known = isSimulated ? [] : storedLogSources(directory).map(({ name }) => name);
   const nodes = options.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))
@@ -201,7 +203,8 @@ async function printLogs(directory: RunDirectory, query: LogQuery, terminal: Com
   const { lines, byRunnersClock, events } = counts;
   terminal.document({ lines, lines_by_runners_clock: byRunnersClock, events });
   const marked = byRunnersClock === 0 ? "" : `, ${byRunnersClock} of them (~) when the runner saw them`;
-  const totals = `${plural(lines, "line")} of ${query.nodes.join(", ")}${marked}; ${plural(events, "event")}`;
+  const sources = query.nodes.length === 0 ? "logs" : query.nodes.join(", ");
+  const totals = `${plural(lines, "line")} of ${sources}${marked}; ${plural(events, "event")}`;
   terminal.err(terminal.colors.dim(`${totals}; seconds on the runner's clock`));
 }
 

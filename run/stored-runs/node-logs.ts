@@ -73,7 +73,8 @@ function clockZeroOf(directory: RunDirectory): number {
 
 /** Streams the matching log lines and events in order of time. */
 export async function* mergedLogs(directory: RunDirectory, query: LogQuery): AsyncGenerator<LogEntry> {
-  const zeroMs = clockZeroOf(directory);
+  // Only the lines of logs need the time of day, which a simulated run lacks.
+  const zeroMs = query.nodes.length === 0 ? 0 : clockZeroOf(directory);
   const streams: AsyncGenerator<LogEntry>[] = query.nodes.map((node) => linesOf(directory, node, zeroMs, query));
   yield* merge([...streams, eventsOf(directory, query)]);
 }
