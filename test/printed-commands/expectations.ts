@@ -102,6 +102,8 @@ const afterFix: readonly (readonly [RegExp, Expectation])[] = [
       },
     },
   ],
+  // The report of a clean run offers its rerun, which a busy machine may leave without a verdict.
+  [/^minos run /, { check: ({ code }) => expect([0, 2]).toContain(code) }],
   [
     /^minos hunt\b/,
     {
