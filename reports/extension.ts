@@ -41,7 +41,7 @@ export interface DrawingInput {
 }
 
 /** What a panel may know of a run. */
-export interface PanelInput extends Omit<StreamedReport, "events"> {
+export interface PanelInput extends StreamedReport {
   /** The events of the history that belong to no operation. */
   readonly others: readonly HistoryEvent[];
   /** All operations if the run has a trace. Otherwise the list is empty, because there may be millions. */

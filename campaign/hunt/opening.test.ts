@@ -8,6 +8,7 @@ import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import { hasFound } from "../summary/resume.js";
 import type { HuntWork } from "../record/header.js";
 import { summarise } from "../summary/summary.js";
+import { findCardsOf } from "../views/find-cards.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import { realHuntOf, type RealHunt } from "./choices.js";
 import { openFindsIn } from "./finisher.js";
@@ -121,6 +122,14 @@ describe("the violations that a run has confirmed by itself", () => {
       { confirmed: true, steps: ["Minos breaks it at LPUSH."], again: expect.stringMatching(/replay \S+ --find 2$/) },
     ]);
     expect(openFindsIn(record.tally)).toEqual([]);
+  });
+
+  test("each lead from the page of the hunt to their own place in the run's report", () => {
+    const { make, record } = sessionOf();
+    make(failedWith(confirmedAt("at the commit"), confirmedAt("at the push")));
+
+    const cards = findCardsOf(summarise(record.tally, null), () => "report.html");
+    expect(cards.map(({ link }) => link)).toEqual(["report.html#find-1", "report.html#find-2"]);
   });
 
   test("get no command for a regression unless they have always failed", () => {

@@ -33,7 +33,8 @@ function cardOfGroup({ runs, promise, summary, note, origin }: RunGroup, title: 
 }
 
 function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): FindCard {
-  const { classes, runs, status, report, again, confirmed, steps } = find;
+  const { classes, runs, status, report, again, confirmed, steps, number_in_run: number } = find;
+  const link = linkTo?.(report) ?? null;
   const isOfRepeat = find.only_in_repeat === true;
   const violation = isOfRepeat ? undefined : decisiveFailureOf(rows.find(({ run }) => run === runs[0]) ?? {});
   // The report may have a more exact name for the first violation than its class, such as "lost write".
@@ -51,7 +52,7 @@ function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): F
     doubts: doubtsAbout(find),
     again: again === undefined ? undefined : asTyped(again),
     isOfRepeat,
-    link: linkTo?.(report) ?? null,
+    link: link === null || number === undefined ? link : `${link}#find-${number}`,
     ...(find.run_title !== undefined && { origin: find.run_title }),
     timeline: find.timeline,
     next: typedOrNull(nextCommandOf(find)),

@@ -2,6 +2,7 @@
 import type { Extension } from "../../library/extension.js";
 import { experiments } from "./cells/experiments.js";
 import { cellsFault } from "./cells/fault.js";
+import { matrixPanel } from "./cells/page/panel.js";
 import { clientPause } from "./election/client-pause.js";
 import { families } from "./families.js";
 import { notTested } from "./not-tested.js";
@@ -34,5 +35,6 @@ export const running = {
   notTested,
   observe: observeApplication,
   reached: reachedByApplication,
+  panels: [matrixPanel],
   retell: withTraffic,
 } satisfies Partial<Extension>;

@@ -11,7 +11,7 @@ import {
   optional,
   type HistoryEvent,
 } from "../../../history/index.js";
-import { breakages, type Cell, type Hit, type Variant, type WayStep } from "./cell.js";
+import { breakages, keyOfCell, type Cell, type Hit, type Variant, type WayStep } from "./cell.js";
 
 /** The steps that some healthy ids have taken, in their order. */
 export type LearnedWay = {
@@ -157,3 +157,6 @@ export const hasCells = (events: readonly HistoryEvent[]): boolean => events.som
 
 /** The matrix of a run as it was judged last, or undefined if the run had no cells. */
 export const matrixIn = (events: readonly HistoryEvent[]): Matrix | undefined => matrixJudged.in(events).at(-1)?.detail;
+
+export const positionOfCell = ({ results }: Matrix, wanted: Cell): number =>
+  results.findIndex((result) => keyOfCell(result.cell) === keyOfCell(wanted));

@@ -39,17 +39,21 @@ const clauses: Readonly<Record<Breakage, (step: WayStep, request: string) => str
   "refused-for-good": ({ server }, request) => `${server} refuses ${request} for one id for good`,
 };
 
-const clauseOf = ({ step, how }: Hit): string => clauses[how](step, quoted(step));
+export const clauseOf = ({ step, how }: Hit): string => clauses[how](step, quoted(step));
 
-function conditionOf({ hits: [first, second] }: Cell): string {
+/** Whether the second hit of a cell repeats the first, when its step is tried again. */
+export const isRetry = ({ hits: [first, second] }: Cell): boolean =>
+  first !== undefined && first.how === second?.how && nameOfStep(first.step) === nameOfStep(second.step);
+
+export function conditionOf(cell: Cell): string {
+  const [first, second] = cell.hits;
   if (first === undefined) return "nothing is broken";
   if (second === undefined) return clauseOf(first);
 
-  const isRetry = first.how === second.how && nameOfStep(first.step) === nameOfStep(second.step);
-  return `${clauseOf(first)}, and ${isRetry ? "the retry fares alike" : `during the recovery ${clauseOf(second)}`}`;
+  return `${clauseOf(first)}, and ${isRetry(cell) ? "the retry fares alike" : `during the recovery ${clauseOf(second)}`}`;
 }
 
-function outcomeOf({ class: name, route, of_later_ids: isOfOthers }: Symptom): string {
+export function outcomeOf({ class: name, route, of_later_ids: isOfOthers }: Symptom): string {
   const effect = route === undefined ? "the effect" : `\`${route}\``;
   const whose = isOfOthers === true ? " for other ids" : "";
   if (name === "lost effect") return `${effect} never happens${whose}`;
@@ -107,7 +111,7 @@ export function siteOf(
   return `${place} of ${hits.at(-1)?.step.caller} (${symptom} after ${hits.map(({ how }) => how).join(" and ")})`;
 }
 
-function describeVariant(variant: Variant | undefined): string {
+export function describeVariant(variant: Variant | undefined): string {
   if (variant === undefined) return "";
   const values = variant.values.join(" or ");
   return variant.modulus === undefined ? ` on the key ${values}` : ` that leaves ${values} modulo ${variant.modulus}`;

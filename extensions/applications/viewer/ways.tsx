@@ -20,7 +20,8 @@ interface StepProperties {
 function Label({ step, showsAll }: Omit<StepProperties, "lifelines">) {
   const { type, from, to, text, answer, idempotencyKey: key, effect } = step;
   const shorten = type === "request" ? abbreviated : truncated;
-  const maxLength = isArrow(step) && step.isDecisive !== true ? maxLengths.oneLine : maxLengths.twoLines;
+  const maxLength =
+    isArrow(step) && step.isDecisive !== true && step.isHit !== true ? maxLengths.oneLine : maxLengths.twoLines;
 
   return (
     <div class="way-label">
@@ -47,7 +48,7 @@ function StepRow({ step, lifelines, showsAll }: StepProperties) {
   const classes = [
     `way-${type}`,
     isDisturbed(step) && "disturbed",
-    step.isDecisive === true && "decisive",
+    (step.isDecisive === true || step.isHit === true) && "decisive",
     step.isInferred === true && "inferred",
     step.hasFailed === true && "failed",
   ];
@@ -63,14 +64,17 @@ function StepRow({ step, lifelines, showsAll }: StepProperties) {
       {interference?.hits === "answer" && arrow(end > start, "cut back")}
       {interference !== undefined && (
         <div class="way-label way-caption">
-          <span class="way-words">{interference.caption}</span>
+          <span class="way-words">
+            {step.isHit === true && <strong class="way-hit">Hit</strong>}
+            {interference.caption}
+          </span>
         </div>
       )}
     </li>
   );
 }
 
-function Diagram({ way, isFailed }: { readonly way: Way; readonly isFailed: boolean }) {
+export function Diagram({ way, isFailed }: { readonly way: Way; readonly isFailed: boolean }) {
   const [showsAll, setShowsAll] = useFlag(isFailed ? "whole-way" : "whole-other-way");
   const lifelines = lifelinesOf(way.steps);
   const toggle = (): void => setShowsAll(!showsAll);

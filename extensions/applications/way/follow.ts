@@ -2,6 +2,7 @@
 // (way.ts) part. The healthy id is one that was submitted at about the same time, met no fault, and went the most
 // common way. So what differs between the two is seldom chance.
 import { groupBy } from "../../../checker/index.js";
+import { isOfVariant } from "../cells/cell.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import {
   describeMachine,
@@ -14,19 +15,15 @@ import {
 } from "../../../reports/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { duration, seconds } from "../../../reports/viewer/src/format.js";
+import { withHits } from "./hits.js";
 import { RequestIndex } from "./requests.js";
 import { decisiveStepOf, isOverlap, stepsUntilViolation, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
 import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps, withCutOffRequest } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
+import type { Traffic } from "./traffic.js";
 import { figureOf } from "./figure.js";
 import type { TracedRequest } from "../requests/events.js";
-
-/** What a run has recorded about all of its ids. The page does not carry this. */
-export interface Traffic {
-  readonly effects: Effects;
-  readonly requests: readonly TracedRequest[];
-}
 
 interface Followed {
   readonly submission: Submission;
@@ -54,19 +51,29 @@ function idsWithOneEffect({ sequences }: Effects): ReadonlySet<string> {
   return ids;
 }
 
-function healthyBeside(failed: Submission, { run }: Scene, effects: Effects, index: RequestIndex): Followed | null {
+function healthyBeside(failed: Submission, { run }: Scene, traffic: Traffic, index: RequestIndex): Followed | null {
+  const { effects, variant } = traffic;
   const accused = new Set(run.payload.verdict.violations.flatMap(({ operations }) => operations));
   const troubled = new Set(effects.calls.flatMap(({ trouble, ids }) => (trouble === undefined ? [] : ids.map(String))));
   const completed = idsWithOneEffect(effects);
   const plain = effects.submissions.all.filter(
-    ({ id, submits: [first] }) =>
-      first.outcome === "ok" && completed.has(id) && !troubled.has(id) && !accused.has(first.index),
+    ({ id, key, submits: [first] }) =>
+      first.outcome === "ok" &&
+      isOfVariant(variant, Number(id), typeof first.key === "string" ? first.key : key) &&
+      completed.has(id) &&
+      !troubled.has(id) &&
+      !accused.has(first.index),
   );
 
   // The ids before the failed one come first, because the later ones may have queued behind its fault.
   const earlier = plain.filter((other) => submittedNsOf(other) < submittedNsOf(failed));
   const nearest = [...earlier.toReversed(), ...plain.slice(earlier.length)].slice(0, maxCandidates);
-  const candidates = nearest.map((submission) => ({ submission, steps: arrowsOf(submission, effects, index) }));
+  const followed = nearest.map((submission) => ({ submission, steps: arrowsOf(submission, effects, index) }));
+
+  // An id on another branch never comes to the step that was hit, and so cannot show what should have followed.
+  const hitKind = traffic.hits.find(({ detail }) => String(detail.id) === failed.id)?.detail.step.kind;
+  const onBranch = followed.filter(({ steps }) => steps.some(({ kind }) => kind === hitKind));
+  const candidates = onBranch.length > 0 ? onBranch : followed;
 
   const mostEffects = Math.max(...candidates.map(effectCountOf));
   const healthy = candidates.filter((way) => effectCountOf(way) === mostEffects && !way.steps.some(isDisturbed));
@@ -111,9 +118,13 @@ function cutOffRequestOf({ id }: Submission, { violation }: Scene, index: Reques
   return atSite?.answer !== undefined && isLastOfCaller && index.endsConnection(atSite) ? atSite : undefined;
 }
 
-function failedSteps(submission: Submission, scene: Scene, effects: Effects, index: RequestIndex): readonly Step[] {
+function failedSteps(submission: Submission, scene: Scene, traffic: Traffic, index: RequestIndex): readonly Step[] {
+  const hits = traffic.hits.filter(({ detail }) => String(detail.id) === submission.id);
   const span = { fromNs: submittedNsOf(submission), toNs: scene.toNs };
-  const plainArrows = arrowsOf(submission, effects, index, scene.violation.operations);
+  const plainArrows = withHits(arrowsOf(submission, traffic.effects, index, scene.violation.operations), hits);
+  // The repeats of a cell have shown that its hits alone are the cause, so the kills for other cells would only mislead.
+  if (hits.length > 0 && scene.violation.experiment !== undefined) return plainArrows;
+
   const events = eventSteps(scene, span, lifelinesOf(plainArrows));
 
   const cutOff = cutOffRequestOf(submission, scene, index);
@@ -134,7 +145,7 @@ function withDecisiveStep(steps: readonly Step[], decisive: Step | undefined): r
   return steps.map((step) => (step === drawn ? { ...step, isDecisive: true } : step));
 }
 
-function endingOf({ submission, steps }: Followed): string {
+export function endingOf({ submission, steps }: Followed): string {
   const last = steps.findLast(({ effect }) => effect !== undefined);
   if (last === undefined) return "No effect";
   const delay = duration(last.timeNs - submittedNsOf(submission));
@@ -170,9 +181,9 @@ function followId(
   if (submission === undefined) return null;
 
   const index = new RequestIndex(requests, effects);
-  const failed = { submission, steps: failedSteps(submission, scene, effects, index) };
+  const failed = { submission, steps: failedSteps(submission, scene, traffic, index) };
   const rival = named.find((other) => other !== submission);
-  const healthy = rival === undefined ? healthyBeside(submission, scene, effects, index) : null;
+  const healthy = rival === undefined ? healthyBeside(submission, scene, traffic, index) : null;
   const other = rival === undefined ? healthy : { submission: rival, steps: arrowsOf(rival, effects, index) };
 
   // The times of log lines are less exact, so they would break up the repeats if they came in before the fold.
@@ -204,7 +215,7 @@ function followId(
   };
   const lacksOther = other === null ? ["Minos has found no healthy id to compare with."] : [];
   const notes = [...lacksOther, ...notesOn([...ofFailed, ...ofOther], traffic, scene)];
-  return { ...told, ways: { failed: failedWay, other: otherWay, notes } };
+  return { ...told, ways: { failed: failedWay, other: otherWay, notes, toldFaults: told.toldFaults ?? [] } };
 }
 
 /** Tells the story anew as the way of its id, if it has one. */

@@ -32,6 +32,8 @@ export interface ToldWay {
   readonly outcome: string;
   /** The outcome in a few words, for the end of the diagram. */
   readonly ending?: string;
+  /** The numbers of the faults that `circumstances` tell. */
+  readonly toldFaults?: readonly number[];
 }
 
 /** The story quotes the broken request at some length. Of any other one, the verb and the table are enough. */
@@ -107,6 +109,9 @@ export const stepsUntilViolation = (steps: readonly Step[], scene: Scene): reado
 
 /** The step that the story turns on. An id may survive several faults, so that need not be the first disturbed one. */
 export function decisiveStepOf(allSteps: readonly Step[], { violation }: Scene): Step | undefined {
+  const lastHit = allSteps.findLast(({ isHit }) => isHit === true);
+  if (lastHit !== undefined) return lastHit;
+
   const ofInsert = decisiveOfRepeatedInsert(allSteps, violation.window?.site);
   if (ofInsert !== undefined) return ofInsert;
 
@@ -288,6 +293,12 @@ function describeUndisturbed({ scene, steps, healthyRest }: Account): readonly s
   return [...describeFaults(scene).slice(0, 1), `${seen}${describeMissing(steps, healthyRest)}.`];
 }
 
+/** The fault of the decisive step, or else those of the first sentence of `describeFaults`. */
+function faultsToldWith(decisive: Step | undefined, { disturbances, backgrounds }: Scene): readonly number[] {
+  if (decisive === undefined) return (disturbances[0] ?? backgrounds).map(({ record }) => record.fault);
+  return decisive.fault === undefined ? [] : [decisive.fault];
+}
+
 function describeKeys({ idempotencyKey: first }: Step, { idempotencyKey: second }: Step): string {
   if (first === undefined && second === undefined) return "without an idempotency key";
   if (first === undefined || second === undefined) return "once without an idempotency key";
@@ -401,5 +412,6 @@ export function tellWay(account: Account): ToldWay {
   const { count } = scene.violation;
   const acceptedCount = acceptedCountOf(effects);
   const total = count === undefined ? "" : `; in all, ${count} of ${Math.max(count, acceptedCount)} effects ${counted}`;
-  return { circumstances: [describeSubmits(submission), ...middle], outcome: `${clause}${total}.`, ...ending };
+  const circumstances = [describeSubmits(submission), ...middle];
+  return { circumstances, outcome: `${clause}${total}.`, toldFaults: faultsToldWith(decisive, scene), ...ending };
 }

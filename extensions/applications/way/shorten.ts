@@ -40,7 +40,8 @@ function repeatStep(repeats: readonly Step[], period: number): Step {
 }
 
 export function withFoldedRepeats(steps: readonly Step[]): readonly Step[] {
-  const signatures = steps.map(signatureOf);
+  // A hit of a cell is never folded into an earlier step that looks alike.
+  const signatures = steps.map((step, index) => (step.isHit === true ? String(index) : signatureOf(step)));
   const folded: Step[] = [];
 
   let start = 0;
@@ -64,7 +65,7 @@ export function withHiddenSteps(steps: readonly Step[], focus: number): readonly
   const signatures = steps.map(signatureOf);
   const proven = steps.findIndex(isRepeatedEffect);
   const rankOf = (step: Step, index: number): number => {
-    if (step.isDecisive === true || index === proven) return -1;
+    if (step.isDecisive === true || step.isHit === true || index === proven) return -1;
     if (proven !== -1 && index > proven) return 2 * steps.length + index;
 
     const isFirstOfSort = signatures.indexOf(signatureOf(step)) === index;

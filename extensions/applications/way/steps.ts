@@ -267,7 +267,7 @@ const breaksRequests = ({ record }: FaultSpan): boolean =>
 
 /** Such a fault shows in the requests and calls that it has hit, and says nothing about an id that it has missed. */
 const hitsSingleRequests = (fault: FaultSpan): boolean =>
-  fault.record.kind === "outside-service" || breaksRequests(fault);
+  fault.record.kind === "outside-service" || fault.record.kind === "cells" || breaksRequests(fault);
 
 /** The connections are reset within this time after the request of a fault. */
 const resetDelayNs = 5e8;
@@ -321,7 +321,8 @@ export function eventSteps(scene: Scene, span: Span, nodes: readonly string[]): 
     // A node goes on working between the request of a fault and its effect.
     const confirmedNs = fault.record.confirmedOnNs ?? Infinity;
     const timeNs = exitsOf(fault)[0]?.timeNs ?? (confirmedNs < fault.toNs ? confirmedNs : fault.fromNs);
-    return stepAt(timeNs, `Minos ${phraseOf([fault], scene)}`, fault.nodes.size === 1 ? [...fault.nodes][0] : null);
+    const node = fault.nodes.size === 1 ? [...fault.nodes][0] : null;
+    return { ...stepAt(timeNs, `Minos ${phraseOf([fault], scene)}`, node), fault: fault.record.fault };
   });
 
   const told = new Set(faults.flatMap(exitsOf));

@@ -42,6 +42,20 @@ test("a sweep that never came again is told with the kill before that, ahead of 
   );
 });
 
+test.each<[story: string, ofId: readonly TracedRequest[], killMs: number]>([
+  ["an id that no fault has met", take(2_100, [failedId]), 1_200],
+  ["an id whose worker the fault has killed", take(2_100, [failedId]), 2_200],
+])("the story of %s tells the fault before a stopped sweep only once", (_, ofId, killMs) => {
+  const spec = { kind: "kill" };
+  const kill = killAt(killMs).map((event) => ({ ...event, kind: spec.kind, spec }));
+  const lastSweeps = series("POST /sweep", timesMs(100, killMs, 300));
+  const { story } = decodeReport(sampleApplication([...load, ...polls, ...ofId, ...lastSweeps, ...kill]));
+  const text = story === null ? "" : sentencesOf(story).join(" ");
+
+  expect(text.match(/Minos took worker down/g)).toHaveLength(1);
+  expect(text).toMatch(/Minos took worker down.*`POST \/sweep`, which worker had sent/);
+});
+
 test.each<[claim: string, happenings: readonly (TracedRequest | HistoryEvent)[], kind: string]>([
   ["a heartbeat that ends without any fault is named", series("PING", timesMs(0, 4_000, 200)), "PING"],
   ["a sweep that opens a connection each time is named", onOwnConnections("POST /sweep"), "POST /sweep"],

@@ -167,9 +167,10 @@ export function withStoppedRequests(
     .slice(0, limits.faults);
 
   // The story of an id begins with its submit, quotes requests as code, and tells only the faults that the id has met.
-  const isOfId = waysOf(story) !== null;
+  const ways = waysOf(story);
+  const isOfId = ways !== null;
   const beginsNs = isOfId ? windowOf(scene.run, scene.violation).fromNs : story.fromNs;
-  const toldFaults = isOfId ? [] : story.faults;
+  const toldFaults = ways?.toldFaults ?? story.faults;
   const quote = isOfId ? "`" : "";
 
   const before: string[] = [];

@@ -48,6 +48,10 @@ export interface Step {
   readonly isInferred?: boolean | undefined;
   /** Set on a submit if Minos can read ids in the requests of the node that has got it. */
   readonly isAtTracedNode?: boolean | undefined;
+  /** Set if Minos has aimed a hit of a cell at this step of this id. */
+  readonly isHit?: boolean | undefined;
+  /** For an event, the number of the fault that it tells. */
+  readonly fault?: number | undefined;
   /** Set on the disturbed step that the story turns on. */
   readonly isDecisive?: boolean | undefined;
   /** Set if the diagram has no room for the step until the reader asks for all of them. */
@@ -71,6 +75,10 @@ export interface Ways {
   readonly other: Way | null;
   /** Sentences on how to read the diagrams, and on what they cannot show. */
   readonly notes: readonly string[];
+  /** The numbers of the faults that the sentences about the failed way tell. */
+  readonly toldFaults: readonly number[];
+  /** The position in the matrix of the cell that has made the id fail, if one has. */
+  readonly cell?: number | undefined;
 }
 
 /** Connects the figure of a story with its component in the viewer. */

@@ -1,9 +1,10 @@
 // Small components that the sections of the report share.
-import { h, type ComponentChildren, type ComponentProps, type RenderableProps } from "preact";
+import { h, type ComponentChild, type ComponentChildren, type ComponentProps, type RenderableProps } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { painted, type Shape } from "../../picture/shapes.js";
+import { withCode } from "../../story/phrases.js";
 import { verdictNames } from "../../verdict-labels.js";
 import { ChoiceScope, Disclosure } from "./choices.js";
 
@@ -37,6 +38,19 @@ export function TextAlternative({ title, id, children }: TitledProperties) {
     </Disclosure>
   );
 }
+
+/** Sentences in which code stands in backticks. */
+export const Prose = ({ text }: { readonly text: string }) => (
+  <>
+    {withCode<ComponentChild>(
+      text,
+      (code) => (
+        <code>{code}</code>
+      ),
+      String,
+    )}
+  </>
+);
 
 const signs = { true: "✓", false: "✕", unknown: "?" } as const;
 

@@ -2,7 +2,7 @@
 // `#logs?from=1.25&to=1.5&op=17&logs.level=error`. The part before the question mark is the place (`place.ts`), times are
 // seconds of the run, and a name with a dot is a choice of a section (`choices.tsx`). A jump to another place makes a new
 // entry in the browser's history, and any other change replaces the current one.
-import { goToPlace, topPlace } from "./place.js";
+import { goToPlace, placeOfViolation, topPlace } from "./place.js";
 import type { Run } from "./run.js";
 import { clampSpan, debounced, initialView, laneKindsOf, wholeRunSpan, type View, type ViewModel } from "./view.js";
 
@@ -64,12 +64,30 @@ export function viewOfLink(text: string, run: Run): Partial<LinkedView> {
   };
 }
 
+/** The page of a hunt links to `#find-2`, which is the second violation that an experiment has confirmed. */
+function viewOfFind(place: string, run: Run): Partial<View> {
+  const { violations } = run.payload.verdict;
+  const confirmed = violations.filter(({ experiment }) => experiment !== undefined);
+  const find = confirmed[Number(/^find-(\d+)$/.exec(place)?.[1]) - 1];
+  if (find === undefined) return {};
+
+  const violation = violations.indexOf(find);
+  if (violation === 0) return { place: topPlace };
+  return { violation, place: placeOfViolation(violation), choices: { [`${placeOfViolation(violation)}.open`]: "yes" } };
+}
+
 /** The view that the address names. */
 export function viewOfAddress(run: Run): Omit<View, "hoverNs"> {
   const [place = "", params = ""] = location.hash.slice(1).split("?", 2);
   const whole = wholeRunSpan(run.endNs);
   const { fromNs = whole.fromNs, toNs = whole.toNs, ...rest } = viewOfLink(params, run);
-  return { ...initialView, ...rest, ...clampSpan(whole, fromNs, toNs), place: place || topPlace };
+  return {
+    ...initialView,
+    ...rest,
+    ...clampSpan(whole, fromNs, toNs),
+    place: place || topPlace,
+    ...viewOfFind(place, run),
+  };
 }
 
 /** Keeps the address and the view in step. Call this once, after the page has been rendered. */

@@ -3,6 +3,7 @@
 import { debounced, type ViewModel } from "./view.js";
 
 export const topPlace = "top";
+export const placeOfViolation = (index: number): string => `violation-${index + 1}`;
 const placeSelector = "main > section[id], details.violation[id]";
 /** A place counts as scrolled to once it begins above this line, which lies just below the navigation. */
 const readingLinePx = 120;

@@ -1,15 +1,14 @@
 // The top of the report, which a reader sees without scrolling. For a violation, it tells the story beside one picture,
 // and the proof follows right below. For any other verdict, it gives the reason and the summary of the run.
-import type { ComponentChild } from "preact";
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
 import type { Confirmation } from "../../../story/confirmation.js";
-import { introductionOfLogLine, withCode } from "../../../story/phrases.js";
+import { introductionOfLogLine } from "../../../story/phrases.js";
 import type { Story } from "../../../story/story.js";
 import { kindsOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
-import { Button, Drawing, PlainButton } from "../components.js";
+import { Button, Drawing, PlainButton, Prose } from "../components.js";
 import { Disclosure } from "../choices.js";
 import { brokenPromiseOf, describeTrials, testedSystemOf } from "../facts.js";
 import { plural } from "../format.js";
@@ -108,8 +107,7 @@ function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
   );
 }
 
-const prose = (sentences: readonly string[]) =>
-  withCode<ComponentChild>(sentences.join(" "), (code) => <code>{code}</code>, String);
+const prose = (sentences: readonly string[]) => <Prose text={sentences.join(" ")} />;
 
 /** The broken promise, and the faults that repeats have shown the failure to need. */
 function ConfirmedSteps({ promise, steps, rate, log_lines: logLines }: Confirmation & { readonly promise: string }) {
@@ -125,7 +123,7 @@ function ConfirmedSteps({ promise, steps, rate, log_lines: logLines }: Confirmat
       {steps.length > 0 && (
         <ol>
           {steps.map((step) => (
-            <li key={step}>{step}</li>
+            <li key={step}>{prose([step])}</li>
           ))}
         </ol>
       )}
@@ -235,6 +233,11 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
   const system = testedSystemOf(run);
   const figure = story?.figure ?? null;
   const remarks = hasStory && <StoryRemarks run={run} story={story} viewModel={viewModel} violation={violation} />;
+  // A sentence that tells the experiment holds for all repeats, so it stands above the steps, and not in the story of one.
+  const title = violation?.experiment?.title;
+  const { ofExperiment = [], ofRepeat = [] } = Object.groupBy(story?.outcome ?? [], (sentence) =>
+    figure !== null && title !== undefined && sentence.startsWith(title) ? "ofExperiment" : "ofRepeat",
+  );
 
   return (
     <header class="top">
@@ -258,10 +261,15 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
               </span>
             )}
           </h1>
+          {ofExperiment.length > 0 && (
+            <p class="circumstances experiment value-text">
+              <strong>{prose(ofExperiment)}</strong>
+            </p>
+          )}
           {hasStory && story.confirmation !== null && (
             <ConfirmedSteps {...story.confirmation} promise={brokenPromiseOf(run, violation)} />
           )}
-          {hasStory ? <StoryText {...story} /> : <Meaning run={run} />}
+          {hasStory ? <StoryText {...story} outcome={ofRepeat} /> : <Meaning run={run} />}
           {figure === null && remarks}
         </div>
         {hasStory && figure === null && <StoryEvidence run={run} story={story} viewModel={viewModel} />}

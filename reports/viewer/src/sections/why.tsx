@@ -6,7 +6,7 @@ import type { Violation } from "../../../../checker/index.js";
 import { OperationsTable, withNeighbours } from "../operations-table.js";
 import { showViolation } from "../show-in-timeline.js";
 import { plural, seconds } from "../format.js";
-import { Button, Drawing, Section } from "../components.js";
+import { Button, Drawing, Prose, Section } from "../components.js";
 import { ChoiceScope, Disclosure, useFlag } from "../choices.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
 import type { View, RunViewProperties, SectionProperties } from "../view.js";
@@ -16,6 +16,7 @@ import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
 import { isAboutKey, isLoss, nameOf } from "../../../verdict-labels.js";
 import { badgeOf, coreOf } from "../run.js";
+import { placeOfViolation } from "../place.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";
 import { counterexampleViews, Figure } from "./panels.js";
@@ -26,8 +27,6 @@ const initiallyShown = 20;
 interface ViolationProperties extends RunViewProperties {
   readonly violation: Violation;
 }
-
-const placeOfViolation = (index: number): string => `violation-${index + 1}`;
 
 const shortKey = ({ key }: Violation): string => asWritten(key).slice(0, 200);
 
@@ -148,7 +147,9 @@ function ViolationDetails({ run, story, viewModel, violation, index, isQuoted }:
               · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
             </span>
           </h3>
-          {!isQuoted && <p class="value-text">{violation.message}</p>}
+          {!isQuoted && (
+            <p class="value-text">{violation.experiment ? <Prose text={violation.message} /> : violation.message}</p>
+          )}
           {index > 0 && known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
         </>
       }
