@@ -1,7 +1,7 @@
 // Shows that the random generator repeats itself for ever (known values), is uniform where it says
 // so, and that its streams are independent of each other's use.
 import { expect, test } from "vitest";
-import { createRandom } from "./random.js";
+import { createRandom, resumeRandom } from "./random.js";
 
 const draws = (count: number, draw: () => number): number[] => Array.from({ length: count }, draw);
 
@@ -76,4 +76,14 @@ test("a shuffle keeps every item and makes every order", () => {
   const orders = new Set(draws(1_000, () => 0).map(() => random.shuffle([1, 2, 3]).join("")));
   expect([...orders].sort()).toEqual(["123", "132", "213", "231", "312", "321"]);
   expect(() => random.pick([])).toThrow("from an empty list");
+});
+
+test("a stream can be resumed from its state, and reading the state draws nothing", () => {
+  const random = createRandom(1);
+  random.uint32();
+
+  const resumed = resumeRandom(random.state());
+
+  expect(draws(3, resumed.uint32)).toEqual([2037997144, 991468399, 1854625741]);
+  expect(draws(3, random.uint32)).toEqual([2037997144, 991468399, 1854625741]);
 });

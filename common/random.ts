@@ -22,6 +22,8 @@ export interface Random {
   exponential(mean: number): number;
   /** A new stream that depends only on this stream's seed and the label, not on earlier draws. */
   fork(label: string): Random;
+  /** The four words from which the stream goes on. Reading them draws nothing. */
+  state(): readonly number[];
 }
 
 const twoTo32 = 2 ** 32;
@@ -48,14 +50,12 @@ export function splitMix(state: number): number {
 const rotateLeft = (word: number, bits: number): number => ((word << bits) | (word >>> (32 - bits))) >>> 0;
 
 /** xoshiro128** 1.1 by Blackman and Vigna: 32-bit words, period 2^128 - 1. Not for secrets. */
-function xoshiro128(seed: string): () => number {
-  // The generator's state is four words. Each comes from another hash of the seed.
-  const words = [0, 1, 2, 3].map((lane) => splitMix(hashText(seed, 0x811c9dc5 ^ splitMix(lane + 1))));
+function xoshiro128(words: readonly number[]) {
   let [a = 1, b = 2, c = 3, d = 4] = words;
   // A state of only zeros would never change.
   if ((a | b | c | d) === 0) a = 1;
 
-  return () => {
+  const nextWord = (): number => {
     const result = Math.imul(rotateLeft(Math.imul(b, 5), 7), 9) >>> 0;
     const shifted = b << 9;
     c ^= a;
@@ -66,13 +66,23 @@ function xoshiro128(seed: string): () => number {
     d = rotateLeft(d, 11);
     return result;
   };
+  return { nextWord, state: () => [a, b, c, d].map((word) => word >>> 0) };
 }
 
 /** Creates a stream from a seed. Each label, such as `"nemesis"`, gives an independent stream. */
 export function createRandom(seed: number | string, label = ""): Random {
   if (typeof seed === "number" && !Number.isSafeInteger(seed)) throw new Error(`seed ${seed} is not a safe integer`);
   const identity = `${seed}/${label}`;
-  const nextWord = xoshiro128(identity);
+  // Each word of the generator's state comes from another hash of the seed.
+  const words = [0, 1, 2, 3].map((lane) => splitMix(hashText(identity, 0x811c9dc5 ^ splitMix(lane + 1))));
+  return randomFrom(words, identity);
+}
+
+/** Creates a stream that draws what another one drew after it had this `state`. Its forks are its own. */
+export const resumeRandom = (state: readonly number[]): Random => randomFrom(state, state.join());
+
+function randomFrom(words: readonly number[], identity: string): Random {
+  const { nextWord, state } = xoshiro128(words);
 
   const unit = (): number => nextWord() / twoTo32;
   const integer = (low: number, high: number): number => {
@@ -123,5 +133,6 @@ export function createRandom(seed: number | string, label = ""): Random {
     },
     exponential: (mean) => -Math.log(1 - unit()) * mean,
     fork: (childLabel) => createRandom(identity, childLabel),
+    state,
   };
 }

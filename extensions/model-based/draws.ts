@@ -4,7 +4,7 @@
 // So the weights themselves are drawn, and some operations nearly rest for a while. That is swarm testing (Groce and
 // others, ISSTA 2012).
 import type { JsonValue } from "../../cluster/index.js";
-import { createRandom, type Random } from "../../common/index.js";
+import { resumeRandom, type Random } from "../../common/index.js";
 import type { Draw } from "./events.js";
 import type { DrawContext, ModelOperation, ObjectModel, ObjectRequest } from "./model.js";
 import { calling, frozenJson } from "./step.js";
@@ -27,11 +27,15 @@ export function drawWeights(model: ObjectModel, random: Random): Weights {
     .filter(([, weight]) => weight > 0);
 }
 
-const contextOf = (object: TrackedObject, { seed, unique }: Draw): DrawContext => ({
-  random: createRandom(seed),
-  unique,
-  ...object.view(),
-});
+/**
+ * Begins a draw, or repeats an `earlier` one. A new draw takes its numbers from the writer's own stream. A regression was measured
+ * with the calls of its seed, so that order of the numbers must not change.
+ */
+function beginDraw(object: TrackedObject, earlier?: Draw): { readonly draw: Draw; readonly context: DrawContext } {
+  const draw = earlier ?? object.nextDraw();
+  const random = earlier === undefined ? object.site.random : resumeRandom(earlier.random);
+  return { draw, context: { random, unique: draw.unique, ...object.view() } };
+}
 
 function requestOf(object: TrackedObject, name: string, input: JsonValue, draw: Draw): ObjectRequest {
   const request = { function: name, input: frozenJson(input) };
@@ -39,13 +43,10 @@ function requestOf(object: TrackedObject, name: string, input: JsonValue, draw: 
   return request;
 }
 
-function drawInput(
-  object: TrackedObject,
-  [name, operation]: NamedOperation,
-  draw = object.nextDraw(),
-): ObjectRequest | null {
+function drawInput(object: TrackedObject, [name, operation]: NamedOperation, earlier?: Draw): ObjectRequest | null {
   return calling(`\`draw\` of ${name}`, () => {
-    const input = operation.draw === undefined ? null : operation.draw(contextOf(object, draw));
+    const { draw, context } = beginDraw(object, earlier);
+    const input = operation.draw === undefined ? null : operation.draw(context);
     return input === undefined ? null : requestOf(object, name, input, draw);
   });
 }
@@ -72,19 +73,16 @@ export function drawProbe(object: TrackedObject): ObjectRequest | null {
 }
 
 /** The requests that an audit makes of one operation. */
-export function auditRequests(
-  object: TrackedObject,
-  named: NamedOperation,
-  draw = object.nextDraw(),
-): readonly ObjectRequest[] {
+export function auditRequests(object: TrackedObject, named: NamedOperation, earlier?: Draw): readonly ObjectRequest[] {
   const [name, operation] = named;
   if (operation.audit === undefined) {
-    const request = operation.kind === "write" ? null : drawInput(object, named, draw);
+    const request = operation.kind === "write" ? null : drawInput(object, named, earlier);
     return request === null ? [] : [request];
   }
 
   return calling(`\`audit\` of ${name}`, () => {
-    const inputs = operation.audit?.(contextOf(object, draw));
+    const { draw, context } = beginDraw(object, earlier);
+    const inputs = operation.audit?.(context);
     if (!Array.isArray(inputs)) throw new Error("it must return a list of inputs");
     return inputs.map((input: JsonValue, index) => requestOf(object, name, input, { ...draw, audit_index: index }));
   });

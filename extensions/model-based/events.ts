@@ -6,8 +6,8 @@ import { problemKinds, type ObjectRequest, type Problem } from "./model.js";
 
 /** What decides a drawn input besides the object's state. With it, the input can be drawn again for another object. */
 export interface Draw {
-  /** The seed of the draw's random numbers. */
-  readonly seed: number;
+  /** The state of the random numbers before the draw. */
+  readonly random: readonly number[];
   readonly unique: number;
   /** Present if an audit has asked for the input: its index in the list of those. */
   readonly audit_index?: number;
@@ -67,7 +67,9 @@ export const objectProblem = defineEvent<ObjectProblem>({
         ...ofOperation,
         time_ns: isInteger,
         outcome: oneOf([...outcomes, "unreliable"]),
-        draw: optional(object<Draw>({ seed: isInteger, unique: isInteger, audit_index: optional(isInteger) })),
+        draw: optional(
+          object<Draw>({ random: listOf(isInteger), unique: isInteger, audit_index: optional(isInteger) }),
+        ),
       }),
     ),
   }),

@@ -77,7 +77,7 @@ export class TrackedObject {
 
   nextDraw(): Draw {
     this.#drawCount += 1;
-    return { seed: this.site.random.uint32(), unique: this.#drawCount };
+    return { random: this.site.random.state(), unique: this.#drawCount };
   }
 
   /** Notes the faults that are on now. */

@@ -1,5 +1,6 @@
 // The run of a small program, which is also its regression, on a node in memory.
 import { expect, test } from "vitest";
+import { createRandom } from "../../../common/index.js";
 import type { RunSummary } from "../../../campaign/index.js";
 import { simulatedFind } from "../../../campaign/testing/simulated-find.js";
 import type { JsonValue } from "../../../cluster/index.js";
@@ -95,7 +96,7 @@ test.for<[string, RunOptions]>([
 test("a model that draws no remove still gets a fixed one, and a program that must draw it does not pass", async () => {
   const remove = { ...logModel.operations["remove"], draw: () => undefined };
   const model = { ...logModel, operations: { ...logModel.operations, remove } } as typeof logModel;
-  const steps = program.steps.with(1, { ...call("remove", 1), draw: { seed: 1, unique: 2 } });
+  const steps = program.steps.with(1, { ...call("remove", 1), draw: { random: createRandom(1).state(), unique: 2 } });
 
   const fixed = await repeated({ flaws: reusesNumbers, model });
   const drawn = await repeated({ flaws: reusesNumbers, model }, { ...program, steps } as unknown as JsonValue);

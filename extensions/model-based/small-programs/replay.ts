@@ -5,7 +5,7 @@
 // again in the state that it meets, and a call that does not suit that state is left out. Hypothesis shrinks in a similar way
 // (MacIver and Donaldson, ECOOP 2020).
 import type { JsonValue, NodeName } from "../../../cluster/index.js";
-import { messageOf } from "../../../common/index.js";
+import { createRandom, messageOf } from "../../../common/index.js";
 import { untilReplicasAgree } from "../audit.js";
 import type { CalmPeriod } from "../calm-period.js";
 import { distanceBetween } from "../difference.js";
@@ -43,7 +43,7 @@ export interface Outcome {
   readonly whyUnjudged: string | null;
 }
 
-/** So many other seeds are tried for a call whose own does not give its input. */
+/** So many other seeds are tried for a call whose own random numbers do not give its input. */
 const otherSeedCount = 24;
 
 export class Replay implements Outcome {
@@ -160,10 +160,11 @@ export class Replay implements Outcome {
     return nearest.request;
   }
 
-  /** What the model draws for a call now: first with its own seed, and then with others. */
+  /** What the model draws for a call now: first with its own random numbers, and then with others. */
   *#drawsOf(named: NamedOperation, draw: Draw): Generator<ObjectRequest> {
     for (let offset = 0; offset <= otherSeedCount; offset += 1) {
-      const request = drawAgain(this.#object, named, { ...draw, seed: draw.seed + offset });
+      const random = offset === 0 ? draw.random : createRandom(offset, draw.random.join()).state();
+      const request = drawAgain(this.#object, named, { ...draw, random });
       if (request !== null && (draw.audit_index === undefined || this.#suitsAudit(request))) yield request;
     }
   }

@@ -1,5 +1,6 @@
 // From the wrong answer of a random program to a small one, on a node in memory.
 import { describe, expect, test } from "vitest";
+import { createRandom } from "../../../common/index.js";
 import type { Trial } from "../../../nemesis/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { kindsOfDifference } from "../difference.js";
@@ -112,7 +113,9 @@ test("no replay sends a write of an audit that cannot take effect in its state",
   const flush: ModelOperation<Log> = { kind: "write", audit: () => [null], step: ({ last }) => (last === 0 ? [] : {}) };
   const model = { ...logModel, operations: { ...logModel.operations, flush } };
   const calls = callsOf("append", "remove", "flush", "list").map((call) =>
-    call.function === "flush" ? { ...call, draw: { seed: 1, unique: 3, audit_index: 0 } } : call,
+    call.function === "flush"
+      ? { ...call, draw: { random: createRandom(1).state(), unique: 3, audit_index: 0 } }
+      : call,
   );
   const suspect = { model: "log", calls, unanswered: [], differences: ["extra"], explanations: [] } as const;
 
@@ -131,7 +134,12 @@ test("a restart stays in the program even if it has spoilt the whole node, and t
 });
 
 const callsOf = (...names: readonly string[]): readonly Call[] =>
-  names.map((name, index) => ({ function: name, input: null, node: "n1", draw: { seed: index, unique: index + 1 } }));
+  names.map((name, index) => ({
+    function: name,
+    input: null,
+    node: "n1",
+    draw: { random: createRandom(index).state(), unique: index + 1 },
+  }));
 
 test("a bug that no restart shows is tried with the run's faults, and keeps the calls that came during those", async () => {
   const flaws: Flaws = {

@@ -70,7 +70,9 @@ const callSchema = v.strictObject({
   function: v.string(),
   input: v.custom<JsonValue>((input) => input !== undefined),
   node: v.string(),
-  draw: v.exactOptional(v.strictObject({ seed: count, unique: count, audit_index: v.exactOptional(count) })),
+  draw: v.exactOptional(
+    v.strictObject({ random: v.pipe(v.array(count), v.length(4)), unique: count, audit_index: v.exactOptional(count) }),
+  ),
   during_fault: v.exactOptional(v.literal(true)),
 });
 

@@ -1,5 +1,6 @@
 // What is read of a stored run, for made-up wrong answers in the run of a simulated find.
 import { expect, test } from "vitest";
+import { createRandom } from "../../../common/index.js";
 import type { Find } from "../../../campaign/index.js";
 import { simulatedFind } from "../../../campaign/testing/simulated-find.js";
 import type { HistoryEvent } from "../../../history/index.js";
@@ -19,7 +20,7 @@ const entry = (
   node: "n1",
   outcome,
   seen: null,
-  draw: { seed: unique, unique },
+  draw: { random: createRandom(unique).state(), unique },
 });
 
 /** The last three sequences of the find begin at 28 s, 33 s and 38 s, and each lasts 3.5 s. */
