@@ -1,7 +1,7 @@
 // Words the violations of the model `effects`. Each message says what happened to one id: when it was submitted, and
 // which calls or listings show its effects. A hint follows where the evidence points to a remedy.
 import { formatDuration } from "../../../common/index.js";
-import { type DeclaredEvent, type HistoryEvent, type Operation } from "../../../history/index.js";
+import { nodeEvents, type DeclaredEvent, type HistoryEvent, type Operation } from "../../../history/index.js";
 import {
   clientOf,
   describeWith,
@@ -24,7 +24,7 @@ import {
   type Submission,
   type TimedCall,
 } from "./submissions.js";
-import { triesOfRefusedId } from "./refused-for-good.js";
+import { triesAheadOf } from "./refused-for-good.js";
 import { atBrokenRequest } from "./broken-requests.js";
 import {
   insertsRepeated,
@@ -131,8 +131,13 @@ function describeOvertaking({ count, timeNs }: Overtaking): string {
     : `Of ${count} ids that followed it on its key, most had their effects by ${seconds(timeNs)}.`;
 }
 
-const describeLateEffect = (timeNs: number): string =>
-  `Minos saw its effect only at ${seconds(timeNs)}, when the load had begun again, so such a job may wait for ever if no other follows it.`;
+/** Says what may have freed an id after the wait for it: the end of these `tries`, a restart of some nodes, or else the next ids. */
+function describeLateEffect(timeNs: number, tries: readonly TimedCall[], restarted: readonly string[]): string {
+  const seen = `Minos saw its effect only at ${seconds(timeNs)}`;
+  if (tries.length > 0) return `${seen}.${describeTries(tries)}`;
+  if (restarted.length > 0) return `${seen}, after a restart of ${restarted.join(" and ")}.`;
+  return `${seen}, when the load had begun again, so such a job may wait for ever if no other follows it.`;
+}
 
 /** Whether the missing effects may only be late, because neither the user nor the client has ruled that out. */
 export const isOnlyOverdue = (awaited: EffectsAwaited | undefined): boolean =>
@@ -330,7 +335,7 @@ export class Explainer {
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
     const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended ${site}.`;
     const wasHit = hitLanded.in(this.events).some(({ detail }) => String(detail.id) === submission.id);
-    const tries = overtaking === null && !wasHit ? triesOfRefusedId(this.effects, missing.accepted.callNs) : [];
+    const tries = overtaking === null && !wasHit ? triesAheadOf(this.effects, missing.accepted) : [];
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;
@@ -340,7 +345,7 @@ export class Explainer {
     const message = (at: At): string =>
       lateNs === undefined
         ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${ending}${overtaken}${describeTries(tries)}${wait}`
-        : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs)}`;
+        : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs, tries, this.#startedBetween(awaited?.time ?? 0, lateNs))}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
@@ -355,6 +360,11 @@ export class Explainer {
     if (refusedNs !== undefined)
       return { ...violation, window: { ...window, fromNs: Math.min(window.fromNs, refusedNs), likelyNs: refusedNs } };
     return { ...violation, window: atBrokenRequest(window, ofRoute, missing.submission, seenNs, this.events) };
+  }
+
+  #startedBetween(fromNs: number, toNs: number): readonly string[] {
+    const starts = nodeEvents(this.events, "started").filter(({ time }) => time > fromNs && time < toNs);
+    return [...new Set(starts.map(({ node }) => node))];
   }
 
   /** A sentence on the last disturbed call that has named an id, with a space before it. Empty if there was none. */

@@ -2,7 +2,7 @@
 //
 // No application can cause its effect, so the id owes none. The application may give it up or try it for ever, as long as the
 // other ids go on.
-import type { TimeNs } from "../../../history/index.js";
+import type { Operation } from "../../../history/index.js";
 import type { ServiceCall } from "./events.js";
 import type { Effects, Submission, TimedCall } from "./submissions.js";
 
@@ -27,10 +27,12 @@ export function excusedWithoutEffect(effects: Effects): readonly Submission[] {
     .filter((excused) => excused.accepted !== null && !hasEffect(excused));
 }
 
-/** The calls of the refused id that was tried last, if it was tried again after this time. Otherwise there are none. */
-export function triesOfRefusedId({ calls }: Effects, afterNs: TimeNs): readonly TimedCall[] {
+/** The calls of the refused id that was tried last, if this submit came behind that id, and before its last try. Otherwise there are none. */
+export function triesAheadOf({ calls, submissions }: Effects, accepted: Operation): readonly TimedCall[] {
   const refused = calls.filter(isRefusedForGood);
   const last = refused.at(-1);
   const tries = refused.filter(({ ids }) => ids[0] === last?.ids[0]);
-  return tries.length > 1 && (last?.timeNs ?? 0) > afterNs ? tries : [];
+  const aheadNs = submissions.find(String(last?.ids[0]), null)?.submits[0].callNs ?? Infinity;
+  const isBehind = (accepted.returnNs ?? Infinity) > aheadNs;
+  return tries.length > 1 && isBehind && (last?.timeNs ?? 0) > accepted.callNs ? tries : [];
 }
