@@ -49,7 +49,7 @@ function outcomeOf(design: JsonValue, run: RunSummary): ExperimentOutcome {
   if (result === undefined || result.outcome === "not-tested")
     return {
       kind: "missed",
-      why: `no hit has landed at the step of its cell, or at any other of ${cell.hits[0]?.step.caller}`,
+      why: `no hit has landed at the step of its cell or, if that is gone, at some of the steps of ${cell.hits[0]?.step.caller}`,
     };
 
   const hitIds = plural(result.landed, "id");

@@ -9,14 +9,14 @@ const ofMail: Cell = { hits: [hit(steps.mail, "request-lost")] };
 const ofGoneStep: Cell = { hits: [hit("worker>db SELECT old words", "request-lost")] };
 const losesAt = (step: string): Flaw => [step, ["request-lost"], { symptom: lost }];
 
-function outcomesOf(cells: readonly Cell[], flaws: readonly Flaw[], lands = true) {
+function outcomesOf(cells: readonly Cell[], flaws: readonly Flaw[], lands = (_cell: Cell) => true) {
   const listed = new ListedCells(cells, ordersWays);
   const tried: PlacedCell[] = [];
   const attempts: Attempt[] = [];
 
   for (let next = listed.first(); next.length > 0; next = listed.next(judgeCells(tried, attempts))) {
     tried.push(...next);
-    if (lands) attempts.push(...attemptsUnder(flaws, next));
+    attempts.push(...attemptsUnder(flaws, next).filter(({ cell }) => lands(cell)));
   }
   return listed.judge(judgeCells(tried, attempts));
 }
@@ -40,7 +40,7 @@ test("a fixed cell whose step is gone passes, although its stand-ins meet the fl
 });
 
 test("a cell does not pass if no hit has landed", () => {
-  expect(outcomesOf([ofRead, ofGoneStep], [], false)).toMatchObject([
+  expect(outcomesOf([ofRead, ofGoneStep], [], () => false)).toMatchObject([
     { outcome: "not-tested" },
     { outcome: "not-tested" },
   ]);
@@ -58,4 +58,21 @@ test("a flaw in a recovery is found again after the first step was reworded", ()
   const flaws: readonly Flaw[] = [[steps.read, ["request-lost"], { after: [taken(resend)] }], losesAt(resend)];
 
   expect(outcomesOf([cell], flaws)).toMatchObject([{ outcome: "failed", is_widened: true }]);
+});
+
+test.for([
+  ["is still there", ofRead],
+  ["was reworded", ofGoneStep],
+] as const)("a cell whose step %s does not pass if only the hits at other steps have landed", ([, cell]) => {
+  const lands = ({ hits }: Cell): boolean => hits[0]?.step.kind !== ofRead.hits[0]?.step.kind;
+
+  expect(outcomesOf([cell], [losesAt(steps.read)], lands)).toMatchObject([{ outcome: "not-tested" }]);
+});
+
+test("a cell with two hits does not pass if there is a recovery, and no hit has landed in it", () => {
+  const resend = "sweeper>queue LPUSH again";
+  const cell = { hits: [...ofRead.hits, hit(resend, "request-lost")] };
+  const flaws: readonly Flaw[] = [[steps.read, ["request-lost"], { after: [taken(resend)] }], losesAt(resend)];
+
+  expect(outcomesOf([cell], flaws, ({ hits }) => hits.length === 1)).toMatchObject([{ outcome: "not-tested" }]);
 });

@@ -3,7 +3,7 @@
 // A fix may reword or remove the step of a cell. Its flaw could then sit at any other step of that caller, so all of these
 // stand in for it. They may also meet a flaw that is not fixed yet, and that one is left to its own cell.
 import { groupBy } from "../../../../checker/index.js";
-import { isSameStep, keyOfCell, type Cell, type Hit } from "../cell.js";
+import { isSameStep, keyOfCell, keyOfStep, type Cell, type Hit, type WayStep } from "../cell.js";
 import type { ListedResult } from "../events.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
 import { firstHitsOf, likeHit, secondHitsOf } from "./cells-of-ways.js";
@@ -104,6 +104,21 @@ export class ListedCells {
     return [...new Map(all.map((placed) => [keyOfCell(placed.cell), placed])).values()];
   }
 
+  /** The flaw may sit at any stand-in. So the cell's own step, each step that all ids take, and the recovery need a landed hit, as far as they exist. */
+  #hasReachedAll(listed: Cell, results: readonly JudgedCell[]): boolean {
+    const standIns = this.#standIns.get(listed) ?? [];
+    const isAt = ({ hits: [hit] }: Cell, step: WayStep): boolean => hit !== undefined && isSameStep(hit.step, step);
+    const isNeeded = ({ cell, way }: PlacedCell): boolean =>
+      this.ways[way]?.steps.some(({ step, share }) => isAt(cell, step) && (share === 1 || isAt(listed, step))) === true;
+    const isTested = ({ cell }: PlacedCell): boolean => (resultOf(cell, results)?.attempts.length ?? 0) > 0;
+
+    const { firsts = [], seconds = [] } = Object.groupBy(standIns, ({ cell }) =>
+      cell.hits.length > 1 ? "seconds" : "firsts",
+    );
+    const byStep = groupBy(firsts.filter(isNeeded), ({ cell }) => cell.hits.map(({ step }) => keyOfStep(step)).join());
+    return [...byStep.values(), seconds].every((alike) => alike.length === 0 || alike.some(isTested));
+  }
+
   judge(results: readonly JudgedCell[]): readonly ListedResult[] {
     const intact = new Set(this.cells.filter((cell) => !this.#standIns.has(cell)).map(keyOfCell));
     const ofOtherCells = groupFailures(results, this.ways)
@@ -117,7 +132,7 @@ export class ListedCells {
       // A flaw that has become a race is still a flaw, so two failures are enough however many ids have passed.
       const failed = counted.filter(({ outcome, failures }) => outcome === "failed" || failures.length >= 2);
       const landed = counted.flatMap(({ attempts }) => attempts).length;
-      const untested = landed === 0 ? "not-tested" : "passed";
+      const untested = landed > 0 && this.#hasReachedAll(cell, results) ? "passed" : "not-tested";
 
       return {
         cell,
