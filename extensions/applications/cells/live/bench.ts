@@ -3,7 +3,7 @@ import { growingRun } from "../../../../checker/index.js";
 import { boundOf, type CheckContext, type Questions, type RunningWorkload } from "../../../../run/index.js";
 import { failuresOfIds, type IdVerdicts } from "../../effects/checker.js";
 import { effectsPromised, type EffectsPromise } from "../../effects/events.js";
-import { backlogOf } from "../../progress/backlog.js";
+import { backlogOf, type Backlog } from "../../progress/backlog.js";
 import { questionsOnWork } from "../../progress/check.js";
 import { awaitLateEffects } from "../../progress/late-effects.js";
 import type { FollowedId, FollowedIds } from "./followed-ids.js";
@@ -81,10 +81,14 @@ export class Bench {
 
   /** The accepted ids that have no effect so far, or lack one on some route. */
   async missingIds(): Promise<ReadonlySet<number>> {
+    return (await this.backlog()).missingIds;
+  }
+
+  async backlog(): Promise<Backlog> {
     const { history, recording } = this.parts.context;
     const beganNs = recording.nowNs();
     await this.#list(this.stopped);
-    return backlogOf(history, beganNs).missingIds;
+    return backlogOf(history, beganNs);
   }
 
   /** Makes the wait after which a missing effect is lost, and records it. If `isNeedless` aborts first, nothing is recorded. */

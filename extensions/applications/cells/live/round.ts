@@ -41,6 +41,7 @@ const tries = { usual: 2, max: 16 };
 /** So many controls must fail before the application counts as blocked, since a hit may have lost a single one. */
 const maxControls = 3;
 const minPatienceMs = 1_500;
+const idleKeyPauseMs = 200;
 /** An id whose steps have paused for this long has left its node, or has ended its way. */
 const quietMs = { beforeControl: 20, atEnd: 150 };
 const loadBeside = { maxUnderWay: 8, forgetAfterMs: 3_000 };
@@ -88,6 +89,7 @@ export class Round {
     await this.#untilSecondHits();
     // The load makes its resubmits only when it is asked for a fresh id.
     if (this.#sent.some(({ followed }) => followed.outcome !== "ok")) await bench.submitAndWait();
+    await this.#untilNoKeyIsIdle();
     await bench.awaitEffects();
     return { sent: this.#sent, left: queue.left, isBlocked: false };
   }
@@ -130,15 +132,39 @@ export class Round {
     // An id that has gone its way without a hit is as good as a control.
     if (landed.length === 0 && sent.every(({ followed }) => hasArrived(followed, this.options.ways))) return sent;
 
+    const followers = await this.#sendFollowers(landed);
     const { controls, isBlocked } = await this.#untilWorking();
     const blamed = landed.length > 0 ? landed : this.#sent.slice(-1);
     for (const cell of blamed) {
-      cell.bystanders.push(...this.#beside.slice(firstBeside), ...controls);
+      cell.bystanders.push(...this.#beside.slice(firstBeside), ...followers, ...controls);
       cell.hasBlocked = isBlocked;
     }
     if (batch.length === 1 && !isInTurn)
       this.#cellMs += (Math.min(bench.nowMs() - beganMs, 3 * this.#cellMs) - this.#cellMs) / 4;
     return sent.map((cell) => ({ ...cell, hasBlocked: isBlocked }));
+  }
+
+  /** Only a later id of the same key can overtake one that was hit. So under a promise of order, each key of these cells gets one. */
+  async #sendFollowers(landed: readonly SentCell[]): Promise<readonly FollowedId[]> {
+    const { bench } = this.options;
+    const keys = new Set(bench.promise?.ordered === true ? landed.map(({ followed }) => followed.key) : []);
+    return Promise.all([...keys].map((key) => bench.submitAndWait({ variant: { values: [key] } })));
+  }
+
+  /**
+   * An application that promises at most once may drop each id that comes while it recovers, and only new ids can show that it
+   * works again. So these go on for up to the bound. Returns them.
+   */
+  async #untilNoKeyIsIdle(): Promise<readonly FollowedId[]> {
+    const { bench } = this.options;
+    if (bench.promise?.delivery !== "at-most-once") return [];
+
+    const sent: FollowedId[] = [];
+    const works = async (): Promise<boolean> => !(await bench.backlog()).hasIdleKey;
+    const giveUpMs = bench.nowMs() + bench.boundMs;
+    while (!(await bench.until(works, idleKeyPauseMs, idleKeyPauseMs)) && bench.nowMs() < giveUpMs)
+      sent.push(await bench.submitAndWait());
+    return sent;
   }
 
   /** Sends a few ids in quick succession, unless too many are under way. */
@@ -187,6 +213,8 @@ export class Round {
     }
 
     await bench.until(() => works() || hits.isCalm, Infinity);
+    if (!works()) controls.push(...(await this.#untilNoKeyIsIdle()));
+
     const isOver = new AbortController();
     await Promise.all([
       bench.awaitEffects(isOver.signal).finally(() => isOver.abort()),
