@@ -1,6 +1,8 @@
 // What the verdict on an application lists as not tested.
 import { expect, test } from "vitest";
 import { judgeRecord } from "../../run/judge/not-tested/testing/records.js";
+import { matrixJudged, type CellOutcome } from "./cells/events.js";
+import { hit as hitAt, steps } from "./cells/testing/made-up-matrix.js";
 import { serviceCalled, type ServiceCall } from "./effects/events.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
 
@@ -52,4 +54,22 @@ test("error answers are listed for each link that could have had one, until it h
 
   expect(entryAfter(read, seen("api>queue"), hit)).toBeUndefined();
   expect(entryAfter(seen("api>queue"), seen("worker>queue"), hit)?.message).toMatch(/This holds for worker>queue\.$/);
+});
+
+test("a step of the matrix is listed if none of its cells was tested", () => {
+  const resultAt = (step: string, outcome: CellOutcome) => ({
+    cell: { hits: [hitAt(step, "request-lost")] },
+    way: 0,
+    outcome,
+    ids: [],
+    failed_ids: [],
+  });
+  const results = [
+    resultAt(steps.read, "not-tested"),
+    resultAt(steps.enqueue, "passed"),
+    resultAt(steps.enqueue, "not-tested"),
+  ];
+  const { listed } = judgeRecord([(time) => [{ time, ...matrixJudged.of({ ways: [], results, finds: [] }) }]]);
+
+  expect(listed("cells")?.message).toMatch(/This holds for worker>db: SELECT order\.$/);
 });

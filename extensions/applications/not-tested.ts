@@ -1,6 +1,8 @@
 // The entries that only the run of an application lists as not tested. No kind of fault is their witness, so each says by itself
 // whether the run's calls or requests leave it open.
 import type { NotTestedEntry, WitnessInput } from "../../run/index.js";
+import { nameOfStep } from "./cells/cell.js";
+import { matrixIn } from "./cells/events.js";
 import { isRefusedForGood } from "./effects/refused-for-good.js";
 import { effectsPromised, serviceCalled, type ServiceCall } from "./effects/events.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
@@ -34,6 +36,15 @@ const lacksAnswer =
     return calls.some((call) => call.idempotency_key !== undefined) && !calls.some(isOfSort);
   };
 
+/** The steps of the learned ways that no cell has broken. */
+function stepsWithoutCells({ history }: WitnessInput): readonly string[] {
+  const { results = [], listed } = matrixIn(history.others) ?? {};
+  const namesIn = (some: typeof results) =>
+    new Set(some.flatMap(({ cell }) => cell.hits.slice(0, 1).map(({ step }) => nameOfStep(step))));
+  const tested = namesIn(results.filter(({ outcome }) => outcome !== "not-tested"));
+  return listed === undefined ? [...namesIn(results).difference(tested)] : [];
+}
+
 export const notTested: Readonly<Record<string, NotTestedEntry>> = {
   "unnamed-requests": {
     topic: "requests that Minos could not read",
@@ -58,6 +69,13 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     applies: lacksRefusedId,
     remedy: () => ({ nemesis: "refused-ids" }),
     comesBefore: "broken-connections",
+  },
+  cells: {
+    topic: "steps that the matrix has not broken",
+    message:
+      "Some steps of an id were not broken in any way, because the time ran out, or because no hit has landed there.",
+    applies: (input) => stepsWithoutCells(input).length > 0,
+    scope: stepsWithoutCells,
   },
   "stored-errors": {
     topic: "errors that the provider stores",

@@ -1,4 +1,5 @@
 // What a history records of the cells (cell.ts): each hit that has landed, and the whole matrix after each wait.
+import { numberIn } from "../../../checker/index.js";
 import {
   defineEvent,
   isBoolean,
@@ -154,6 +155,9 @@ export const matrixJudged = defineEvent<Matrix>({
 export const isOfCellsFault = (event: HistoryEvent): boolean => event.type === "fault" && event.kind === "cells";
 
 export const hasCells = (events: readonly HistoryEvent[]): boolean => events.some(isOfCellsFault);
+
+export const isOnlyFirstDepth = (events: readonly HistoryEvent[]): boolean =>
+  events.some((event) => event.type === "fault" && isOfCellsFault(event) && numberIn(event.spec, "depth") === 1);
 
 /** The matrix of a run as it was judged last, or undefined if the run had no cells. */
 export const matrixIn = (events: readonly HistoryEvent[]): Matrix | undefined => matrixJudged.in(events).at(-1)?.detail;

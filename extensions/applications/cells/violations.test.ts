@@ -5,7 +5,7 @@ import { operation } from "../../../checker/testing/builders.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { effectsModel } from "../effects/checker.js";
 import { effectsAwaited, effectsPromised, serviceCalled } from "../effects/events.js";
-import { matrixJudged, type CellFind } from "./events.js";
+import { matrixJudged, type CellFind, type CellOutcome } from "./events.js";
 import { hit, lost, stepOf, steps } from "./testing/made-up-matrix.js";
 
 const ids = [1_100_000_001, 1_100_000_002, 1_100_000_003] as const;
@@ -30,17 +30,15 @@ function findAt(step: string, id: number, isConfirmed = true): CellFind {
 function verdictWith(
   finds: readonly CellFind[],
   done: readonly number[],
-  { isBoundAssumed = false, hasLanded = true } = {},
+  { isBoundAssumed = false, outcomes = ["passed"] as readonly CellOutcome[], depth = 2 } = {},
 ) {
   const timeOf = (id: number): number => 20 * secondNs * ids.findIndex((other) => other === id);
   const operations = ids.map((id, index) =>
     operation(index, "submit", id, null, timeOf(id), timeOf(id) + 1, { process: index }),
   );
-  const spec = { kind: "cells" };
+  const spec = { kind: "cells", depth };
   const call = { caller: "worker", method: "POST", path: "/mails", result: "carried-out" } as const;
-  const results = [
-    { cell: { hits: [] }, way: 0, outcome: hasLanded ? "passed" : "not-tested", ids: [], failed_ids: [] },
-  ] as const;
+  const results = outcomes.map((outcome) => ({ cell: { hits: [] }, way: 0, outcome, ids: [], failed_ids: [] }));
   const waitAfter = (id: number) => ({
     time: timeOf(id) + 15 * secondNs,
     ...effectsAwaited.of({
@@ -101,5 +99,18 @@ test("without a stated bound, a missing effect stays a suspect", () => {
 });
 
 test("a run in which no hit has landed is not valid", () => {
-  expect(verdictWith([], ids, { hasLanded: false }).valid).toBe("unknown");
+  expect(verdictWith([], ids, { outcomes: ["not-tested"] }).valid).toBe("unknown");
+});
+
+test("a run of the first depth alone is not valid if most of its cells were not tested", () => {
+  const outcomes = ["passed", "not-tested", "not-tested"] as const;
+
+  expect(verdictWith([], ids, { outcomes, depth: 1 }).valid).toBe("unknown");
+  expect(verdictWith([], ids, { outcomes: outcomes.slice(0, 2), depth: 1 }).valid).toBe(true);
+  expect(verdictWith([], ids, { outcomes, depth: 2 }).valid).toBe(true);
+});
+
+test("a warning names a lost id that belongs to no find, if a find has its class", () => {
+  expect(verdictWith(finds.slice(0, 1), [ids[0]]).warnings).toEqual([expect.stringContaining(`such as ${ids[2]}`)]);
+  expect(verdictWith(finds, [ids[0]]).warnings ?? []).toEqual([]);
 });

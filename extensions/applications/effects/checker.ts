@@ -428,8 +428,8 @@ function check(run: Recorded): CheckerResult {
     unknown.push(...(losses.unknown ?? []));
   }
 
-  if (hasCells(othersOf(run)))
-    ({ violations, unknown } = withFindsOfCells(matrixIn(othersOf(run)), failuresOfIds(run), unknown));
+  const ofCells = hasCells(othersOf(run)) ? withFindsOfCells(othersOf(run), failuresOfIds(run), unknown) : null;
+  if (ofCells !== null) ({ violations, unknown } = ofCells);
 
   // A loss, or any other finding, says more than the gap that it leaves.
   const gap =
@@ -465,6 +465,7 @@ function check(run: Recorded): CheckerResult {
     ...warningsOfEarlierWork(othersOf(run)),
     ...warningsOfIdleNodes(effects),
     ...warningsOfWaits(run),
+    ...(ofCells?.warnings ?? []),
     ...(overlaps?.warnings ?? []),
     ...untestedOverlaps.map(() => "the matrix does not test the promise exclusive, which takes a steady load"),
   ];
