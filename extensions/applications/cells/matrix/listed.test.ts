@@ -76,3 +76,10 @@ test("a cell with two hits does not pass if there is a recovery, and no hit has 
 
   expect(outcomesOf([cell], flaws, ({ hits }) => hits.length === 1)).toMatchObject([{ outcome: "not-tested" }]);
 });
+
+test("a stand-in whose hit has missed gets a second round", () => {
+  const missed = new Set<Cell>();
+  const landsLater = (cell: Cell): boolean => missed.has(cell) || !missed.add(cell);
+
+  expect(outcomesOf([ofGoneStep], [], landsLater)).toMatchObject([{ outcome: "passed", landed: 4 }]);
+});

@@ -37,6 +37,9 @@ export class ListedCells {
   /** The cells with two hits whose stand-ins have yet to break the recoveries. */
   readonly #lackingSeconds = new Set<Cell>();
 
+  /** The stand-ins that have got a second round, because their hits had not landed. */
+  readonly #triedAgain = new Set<PlacedCell>();
+
   constructor(
     private readonly cells: readonly Cell[],
     private readonly ways: readonly UsualWay[],
@@ -66,7 +69,13 @@ export class ListedCells {
     );
     const lacking = ({ attempts, failures }: JudgedCell): number =>
       failures.length === attempts.length ? 1 : 2 * idsOfListedCell - attempts.length;
+    const again = this.cells
+      .flatMap((cell) => this.#lackingStandIns(cell, results))
+      .filter((placed) => !this.#triedAgain.has(placed));
+    for (const placed of again) this.#triedAgain.add(placed);
+
     return [
+      ...again,
       ...this.#secondHits(results),
       ...this.#widen(missed),
       ...unsure.flatMap((result) =>
@@ -104,19 +113,21 @@ export class ListedCells {
     return [...new Map(all.map((placed) => [keyOfCell(placed.cell), placed])).values()];
   }
 
-  /** The flaw may sit at any stand-in. So the cell's own step, each step that all ids take, and the recovery need a landed hit, as far as they exist. */
-  #hasReachedAll(listed: Cell, results: readonly JudgedCell[]): boolean {
-    const standIns = this.#standIns.get(listed) ?? [];
+  /**
+   * The stand-ins without which the cell cannot pass, because its flaw may sit at any of them. Its own step, each step that all ids
+   * take, and the recovery each need one landed hit, as far as they exist.
+   */
+  #lackingStandIns(listed: Cell, results: readonly JudgedCell[]): readonly PlacedCell[] {
     const isAt = ({ hits: [hit] }: Cell, step: WayStep): boolean => hit !== undefined && isSameStep(hit.step, step);
     const isNeeded = ({ cell, way }: PlacedCell): boolean =>
+      cell.hits.length > 1 ||
       this.ways[way]?.steps.some(({ step, share }) => isAt(cell, step) && (share === 1 || isAt(listed, step))) === true;
+    const placeOf = ({ cell: { hits } }: PlacedCell): string =>
+      hits.length > 1 ? "the recovery" : hits.map(({ step }) => keyOfStep(step)).join();
     const isTested = ({ cell }: PlacedCell): boolean => (resultOf(cell, results)?.attempts.length ?? 0) > 0;
 
-    const { firsts = [], seconds = [] } = Object.groupBy(standIns, ({ cell }) =>
-      cell.hits.length > 1 ? "seconds" : "firsts",
-    );
-    const byStep = groupBy(firsts.filter(isNeeded), ({ cell }) => cell.hits.map(({ step }) => keyOfStep(step)).join());
-    return [...byStep.values(), seconds].every((alike) => alike.length === 0 || alike.some(isTested));
+    const needed = this.#standIns.get(listed)?.filter(isNeeded) ?? [];
+    return [...groupBy(needed, placeOf).values()].filter((alike) => !alike.some(isTested)).flat();
   }
 
   judge(results: readonly JudgedCell[]): readonly ListedResult[] {
@@ -132,7 +143,7 @@ export class ListedCells {
       // A flaw that has become a race is still a flaw, so two failures are enough however many ids have passed.
       const failed = counted.filter(({ outcome, failures }) => outcome === "failed" || failures.length >= 2);
       const landed = counted.flatMap(({ attempts }) => attempts).length;
-      const untested = landed > 0 && this.#hasReachedAll(cell, results) ? "passed" : "not-tested";
+      const untested = landed > 0 && this.#lackingStandIns(cell, results).length === 0 ? "passed" : "not-tested";
 
       return {
         cell,
