@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BatchFolder, readRegressions, readReport, readRepro, summaryOfFolders } from "../../campaign/index.js";
 import { recordVersion } from "../../campaign/record/header.js";
+import { kindToRepeat } from "../../campaign/repro/regressions/add-experiments.js";
 import { unlessDisarmed } from "../../campaign/repro/regressions/earlier-regressions.js";
+import { readExperimentRegression } from "../../campaign/repro/regressions/experiment-regression.js";
 import { formatFields, type RepeatsRegression } from "../../campaign/repro/regressions/regressions.js";
 import { verdictVersion } from "../../checker/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
@@ -29,7 +31,7 @@ function project() {
 
 /** The table of docs/verdict.md: each format, the pattern of its files, and its first and its current version. */
 const formats: readonly (readonly [name: string, pattern: string, first: number, current: () => number])[] = [
-  ["history", "{operations,run/history}.jsonl", 1, () => historyVersion],
+  ["history", "{matrix,operations,run/history}.jsonl", 1, () => historyVersion],
   ["verdict", "**/verdict.json", 3, () => verdictVersion],
   ["plan", "**/plan.json", 2, () => planVersion],
   ["trace", "**/trace.jsonl", 1, (): TraceHeader["version"] => 1],
@@ -76,6 +78,17 @@ test("minos check judges a history of version 1 that has only operations", async
   expect(out).toContain("1 operation");
 });
 
+test("minos check tells the find of a stored matrix as its experiment", async () => {
+  const { code, out } = await project().minos("check", "matrix.jsonl", "--json");
+
+  expect(code).toBe(1);
+  expect(JSON.parse(out)).toMatchObject({
+    results: [
+      { violations: [{ class: "lost effect", experiment: { kind: "cell", measured: { failures: 5, trials: 5 } } }] },
+    ],
+  });
+});
+
 test("the summary of a stored hunt comes out of its records again", () => {
   const { runs, exit_code } = JSON.parse(textOf("hunt/summary.json")) as Record<string, unknown>;
 
@@ -91,6 +104,7 @@ test("a replay file from before schedules had a type shows its stale read again"
 
 test("each earlier kind of regression is read as one of today's, and needs as many clean runs as it did", () => {
   expect(readRegressions(regressions)).toMatchObject([
+    { name: "cell", kind: "cell", places: ["POST /legacy"] },
     { name: "counted-runs", kind: "repeats", measured: { failures: 3, trials: 5 }, clean: { clusters: 11 } },
     { name: "counted-seeds", kind: "repeats", known_bad: "M14", clean: { clusters: 3 } },
     { name: "longer-faults-by-default", kind: "repeats" },
@@ -99,6 +113,14 @@ test("each earlier kind of regression is read as one of today's, and needs as ma
     { name: "with-housekeeping", kind: "repeats" },
     { name: "without-kind", kind: "schedule", known_bad: "M13" },
   ]);
+});
+
+test.for(["cell"])("the stored design of a %s still gives the faults of its stored plan", (name) => {
+  const folder = join(regressions, name);
+  const { kind, design } = readExperimentRegression({ name, folder });
+  const { plan } = readRepro(folder);
+
+  expect(kindToRepeat(kind).planToRepeat(plan, [design])).toMatchObject({ nemesis: plan.nemesis });
 });
 
 test.for([
