@@ -2,12 +2,10 @@
 import type { Extension } from "../../library/extension.js";
 import { notSimulated } from "./causes.js";
 import { running } from "./running.js";
-import { messagesPanel } from "./trace/panel.js";
 
 export const extension = {
   name: "simulation",
   causes: [notSimulated],
-  panels: [messagesPanel],
   commands: [
     {
       name: "trace",
