@@ -16,7 +16,7 @@ export interface SystemBuild {
   readonly directory: string;
   readonly name: string;
   readonly version: string;
-  /** The bundle of the pure protocol, which exports `createCore`. */
+  /** The bundle of the pure protocol, which exports `createCore`. Only tests load it, so the package leaves it out. */
   readonly core: string;
   /** The bundle that runs as a node's process. */
   readonly node: string;
@@ -156,10 +156,18 @@ function msgpackrFile(): string {
 }
 
 /**
- * Copies msgpackr into dist/, to be published with Minos. Users can then build patched copies of the store without
+ * Bundles msgpackr into dist/, to be published with Minos. Users can then build patched copies of the store without
  * installing msgpackr and its native addon.
  */
 export async function copyCodec(): Promise<void> {
-  for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "scan.js", "LICENSE"])
-    await fs.cp(join(installedCodecDirectory(), file), join(copiedCodecDirectory(), file));
+  const esbuild = await import("esbuild");
+  await esbuild.build({
+    entryPoints: [join(installedCodecDirectory(), "index.js")],
+    outdir: copiedCodecDirectory(),
+    bundle: true,
+    format: "esm",
+    minifyWhitespace: true,
+    lineLimit: 120,
+  });
+  await fs.cp(join(installedCodecDirectory(), "LICENSE"), join(copiedCodecDirectory(), "LICENSE"));
 }
