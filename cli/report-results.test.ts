@@ -111,6 +111,7 @@ test("a damaged run, a half-written run and a damaged campaign are listed, and a
     ...runIn(folderOfDay(2), null),
     [`${folderOfDay(2)}/verdict.json`]: "{",
     [`${folderOfDay(3)}/plan.json`]: JSON.stringify(plan),
+    [`${folderOfDay(3)}/history.jsonl`]: "{}",
     "results/campaigns/night/job/batch.json": "",
   });
 
@@ -120,6 +121,7 @@ test("a damaged run, a half-written run and a damaged campaign are listed, and a
     campaigns: [{ valid: "unknown", summary: "batch.json is empty" }],
   });
   expect(page).toMatch(/Without a verdict: 2 of 3 runs[^]*verdict\.json[^]*still going, or was killed/);
+  expect(page).toMatch(/to judge what it has recorded, run \S*minos report \S+/);
 });
 
 test.each([

@@ -3,10 +3,18 @@
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { groupBy, type Verdict } from "../../checker/index.js";
-import { plural } from "../../common/index.js";
+import { fromHere, plural } from "../../common/index.js";
 import { rerunOfStored, subjectOf } from "../../plan/index.js";
 import { countCards, resultsPage, type FindCard } from "../../reports/index.js";
-import { exitCodeOf, exitCodes, readRunFiles, runDirectoryAt, type Plan, type RunFiles } from "../../run/index.js";
+import {
+  exitCodeOf,
+  exitCodes,
+  quoted,
+  readRunFiles,
+  runDirectoryAt,
+  type Plan,
+  type RunFiles,
+} from "../../run/index.js";
 import { labelOf, withoutProof } from "../batch/run-summary.js";
 import { findCardsOf } from "../views/find-cards.js";
 import { suspectGroupsOf } from "../summary/finds.js";
@@ -55,9 +63,11 @@ function rowOf(run: number, directory: string, name: string, { plan, verdict, da
   const row = { ...cell, run, title, subject, directory, on: plan?.on ?? null, attempts: 1 };
   if (verdict !== null) return { ...row, ...resultOf(directory, verdict) };
 
+  const hasHistory = existsSync(runDirectoryAt(directory).historyFile);
+  const judging = `to judge what it has recorded, run \`minos report ${quoted(fromHere(directory))}\``;
   const error = {
     message: damage?.brief ?? "This run has no verdict: it is still going, or was killed.",
-    hint: damage?.hint ?? "give its folder to `minos report`, which judges what it has recorded",
+    hint: damage?.hint ?? (hasHistory ? judging : null),
   };
   return { ...row, exit_code: exitCodes.unknown, summary: error.message, error };
 }
