@@ -44,6 +44,8 @@ if (isNightly) {
 
     const shrunk = await run(bug, "shrink", "results/latest", "--allow-code");
     const issue = await run(bug, "report", "results/latest", "--issue");
+    expect(issue.code, issue.err).toBe(0);
+    const bugReport = readFileSync(join(folder, "results/latest/report.md"), "utf8");
     const added = await run("", "ci", "add", "results/latest", "--allow-code");
     const withBug = await run(bug, "ci");
     const withOtherBug = await run("reused-number", "ci");
@@ -51,10 +53,7 @@ if (isNightly) {
     expect(shrunk.out).toMatch(
       /step 4 +A client calls trim 2\.\nstep 5 +Minos kills .+\nstep 6 +A client calls list, /,
     );
-    expect(issue.code, issue.err).toBe(0);
-    expect(readFileSync(join(folder, "results/latest/report.md"), "utf8")).toMatch(
-      /\n4\. .+trim 2\.\n5\. Minos kills .+\n6\. .+list, /,
-    );
+    expect(bugReport).toMatch(/\n4\. .+trim 2\.\n5\. Minos kills .+\n6\. .+list, /);
     expect([added.code, withBug.code, withOtherBug.code]).toEqual([0, 1, 0]);
   });
 }
