@@ -63,7 +63,7 @@ export interface Confirmer {
 export interface ConfirmingRuns {
   /** The run that repeats the failure of the find, or null if none does. */
   readonly ofFind: RunSummary | null;
-  /** Those that repeat further violations of the recorded run. */
+  /** The runs that repeat further violations of the recorded run. */
   readonly others: readonly RunSummary[];
 }
 

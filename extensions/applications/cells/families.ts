@@ -37,7 +37,7 @@ const cellsUpTo =
 
 const traits = { weight: 1, fillsRun: true, endsRun: true, needsSteadyLoad: true, choosesTiers: true } as const;
 
-/** These families break the same steps in the same ways, but for many ids at once. */
+/** The families that break the same steps as the matrix in the same ways, but for many ids at once. */
 const standsFor = ["service-connections", "killed-callers", "outside-failures", "outside-outages", "refused-ids"];
 
 export const familiesOfCells: readonly Family[] = [

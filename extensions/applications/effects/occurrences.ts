@@ -26,7 +26,7 @@ class Usage {
   callCount = 0;
   /** Whether an id has stood here in two calls for different sets of ids, before any fault. */
   recursInCalm = false;
-  /** How many calls before any fault have had only ids here that stood here in no other company. */
+  /** How many calls before any fault have had no recurring id in this place. The first call is always one of them. */
   newInCalmCount = 0;
   /** For each id, all ids of the first call that had it here. */
   readonly firstCompany = new Map<number, string>();

@@ -36,7 +36,7 @@ export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequ
 export interface Passage extends Sighting {
   /** The tiers of the link and the kind, such as "worker>db: DELETE FROM jobs WHERE id = ?". All ids and all runs share it. */
   readonly step: string;
-  /** Those of `ids` that were not known before this passage's request was answered, as when a poll hands out a job. */
+  /** The ids that were not known before this passage's request was answered, as when a poll hands out a job. */
   readonly idsOfAnswer: readonly number[];
   readonly request: OpenRequest;
   /** How the request can get each of its `errors`. */

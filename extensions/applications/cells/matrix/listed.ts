@@ -143,11 +143,12 @@ export class ListedCells {
       // A flaw that has become a race is still a flaw, so two failures are enough however many ids have passed.
       const failed = counted.filter(({ outcome, failures }) => outcome === "failed" || failures.length >= 2);
       const landed = counted.flatMap(({ attempts }) => attempts).length;
-      const untested = landed > 0 && this.#lackingStandIns(cell, results).length === 0 ? "passed" : "not-tested";
+      const isFullyTested = landed > 0 && this.#lackingStandIns(cell, results).length === 0;
+      const outcomeWithoutFailure = isFullyTested ? "passed" : "not-tested";
 
       return {
         cell,
-        outcome: failed.length > 0 ? "failed" : untested,
+        outcome: failed.length > 0 ? "failed" : outcomeWithoutFailure,
         landed,
         failures: failed.flatMap(({ failures }) => failures).length,
         ...(failed[0] && { symptom: failed[0].failures[0]?.symptom }),
