@@ -1,10 +1,9 @@
-// Builds cli/only-check.ts into one script, with V8's code cache beside it. Compiling the script would take most of the
-// start of `minos check` and `minos --help`. Unlike the compile cache of Node.js, this one also serves the first start.
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+// Builds cli/only-check.ts into one script. Loading the chunks of dist/ and compiling them would take most of the start of
+// `minos check`. A script can keep all that a check has compiled, while the compile cache of Node.js keeps only the top
+// level of each module. The package holds no cache, because that would suit only one version of Node.js.
+import { hash } from "node:crypto";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 
 /** The script contains these packages, and so their licenses. */
@@ -34,53 +33,45 @@ const dropUnusedModules: Plugin = {
 };
 
 /**
- * The module that stands for cli/only-check.ts in dist/. V8 ignores a cache of another version, or of other flags, and
- * then compiles the source. Some modules of Node.js are slow to load and often not needed, so they wait for their first use.
+ * The folder of the code cache, from the root of the package. A cache there has the owner of the code, and is removed
+ * with it.
  */
-const wrapper = `import { createRequire } from "node:module";
-const load = createRequire(import.meta.url);
-const { readFileSync } = load("node:fs");
-const filename = load("node:url").fileURLToPath(new URL("only-check.script", import.meta.url));
-const cachedData = readFileSync(new URL("only-check.cache", import.meta.url));
-export const script = new (load("node:vm").Script)(readFileSync(filename, "utf8"), { filename, cachedData });
+const cacheFolder = "node_modules/.cache/minos-check";
+
+/**
+ * The module that stands for cli/only-check.ts in dist/.
+ *
+ * V8 compiles a function at its first call, so the cache is taken when a check has ended. V8 refuses a cache of another
+ * version or of other flags, but of the source it compares only the length, so the file is named by the script's hash.
+ * Where the cache cannot be read or written, a check does without it.
+ *
+ * Some modules of Node.js are slow to load and often not needed, so they wait for their first use.
+ */
+const wrapperOf = (
+  scriptHash: string,
+): string => `const load = process.getBuiltinModule("node:module").createRequire(import.meta.url);
+const { mkdirSync, readFileSync, renameSync, writeFileSync } = load("node:fs");
+const filename = import.meta.dirname + "/only-check.script";
+const folder = import.meta.dirname + "/../../${cacheFolder}";
+const cache = folder + "/${scriptHash}";
+const attempt = (work) => { try { return work(); } catch { return undefined; } };
+
+const cachedData = attempt(() => readFileSync(cache));
+const script = new (load("node:vm").Script)(readFileSync(filename, "utf8"), { filename, cachedData });
+if (script.cachedDataRejected !== false && process.argv[2] === "check" && !process.argv.includes("--help"))
+  process.once("exit", () => attempt(() => {
+    mkdirSync(folder, { recursive: true });
+    const partial = cache + "." + load("node:crypto").randomUUID();
+    writeFileSync(partial, script.createCachedData(), { flush: true });
+    renameSync(partial, cache);
+  }));
+
 const lazy = ["node:child_process", "node:crypto", "node:v8", "node:zlib"];
 const require = (name) => (lazy.includes(name) ? new Proxy({}, { get: (_, key) => load(name)[key] }) : load(name));
 const module = { exports: {} };
 script.runInThisContext()(module, require, import.meta);
 export const { loadCommands, performInProcess } = module.exports;
 `;
-
-/** V8 compiles a function at its first call, so the cache is taken after a check of these files. */
-const samples = {
-  "registers.edn": `{:type :invoke, :f :write, :value [1 1], :process 0, :time 1}
-{:type :ok, :f :write, :value [1 1], :process 0, :time 2}
-{:type :invoke, :f :read, :value [1 nil], :process 0, :time 3}
-{:type :ok, :f :read, :value [1 1], :process 0, :time 4}
-`,
-  "transactions.txt": "w(1,1,1,1)\nr(1,1,2,2)\n",
-};
-
-function writeCache(folder: string): void {
-  const cache = join(folder, "only-check.cache");
-  const program = `import { writeFileSync } from "node:fs";
-    const [module, cache, ...files] = process.argv.slice(1);
-    const { script, loadCommands, performInProcess } = await import(module);
-    process.on("exit", () => writeFileSync(cache, script.createCachedData()));
-    await performInProcess(await loadCommands(), ["check", ...files]);`;
-  const temporary = mkdtempSync(join(tmpdir(), "minos-build-"));
-  try {
-    for (const [name, text] of Object.entries(samples)) writeFileSync(join(temporary, name), text);
-    writeFileSync(cache, "");
-    const args = [pathToFileURL(join(folder, "only-check.js")).href, cache, ...Object.keys(samples)];
-    const { status, stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", program, ...args], {
-      cwd: temporary,
-      env: { ...process.env, NODE_OPTIONS: undefined },
-    });
-    if (status === null || status > 2) throw new Error(`the bundle of minos check gives no verdict: ${String(stderr)}`);
-  } finally {
-    rmSync(temporary, { recursive: true });
-  }
-}
 
 export async function buildCheck(common: BuildOptions, dist: string): Promise<void> {
   const folder = join(dist, "cli");
@@ -105,6 +96,8 @@ export async function buildCheck(common: BuildOptions, dist: string): Promise<vo
   for (const { path, kind } of Object.values(metafile.outputs).flatMap(({ imports }) => imports))
     if (kind === "dynamic-import" && !neverLoaded.some((name) => path.endsWith(name)))
       throw new Error(`the bundle of minos check lacks ${path}: import it statically`);
-  writeFileSync(join(folder, "only-check.js"), wrapper);
-  writeCache(folder);
+
+  const script = readFileSync(join(folder, "only-check.script"));
+  writeFileSync(join(folder, "only-check.js"), wrapperOf(hash("sha256", script)));
+  rmSync(join(dist, "..", cacheFolder), { recursive: true, force: true });
 }
