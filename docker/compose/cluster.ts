@@ -20,6 +20,8 @@ import {
   serviceLog,
   signalOfExitCode,
 } from "../../cluster/index.js";
+import { all } from "../../checker/index.js";
+import { playedHostsChecker } from "../../extensions/applications/outside-service/played-hosts.js";
 import { RequestKinds } from "../../extensions/applications/requests/kinds.js";
 import { RequestTrace } from "../../extensions/applications/requests/trace.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
@@ -59,6 +61,7 @@ import { changedSharedVolumes } from "./shared-volumes.js";
 import { endedAtBoot, hostOf, type StartedProject } from "./start.js";
 import { tracingHint } from "./tracing.js";
 import { watchedHosts, watchedServices } from "./traffic.js";
+import { Trust } from "./trust/trust.js";
 import { ServiceVersions } from "./upgrade.js";
 import { OutsideService, outsideServiceOf } from "../../extensions/applications/outside-service/service.js";
 
@@ -86,11 +89,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
   readonly hasReplicatedPeers: boolean;
-  readonly checker = refusalChecker;
+  readonly checker = all(refusalChecker, playedHostsChecker);
   readonly #captures: Captures;
   readonly #identity: RunIdentity;
   readonly #redirects: OutsideRedirects;
   readonly #seal: Seal;
+  readonly #trust = new Trust();
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
   /**
@@ -161,7 +165,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       this.emit({ type: "output", line }),
     );
 
-    this.#redirects = new OutsideRedirects(options.project, outsideServiceOf(this), this.#filterOf);
+    this.#redirects = new OutsideRedirects(options.project, outsideServiceOf(this), this.#filterOf, (event) =>
+      this.emit(event),
+    );
     this.#seal = new Seal(options.project, (event) => this.emit(event));
     this.running = running;
     this.#relays = relays;
@@ -251,9 +257,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         ? { model: copied, listeners: [] }
         : await withOutsideService(copied, names, outsideService, run);
     const filled = await this.#seal.apply(unsealed, { ...run, image, listeners, signal });
+    const tlsHosts = new Set(project.roles.outside.played.flatMap(({ hostname, tls }) => (tls ? hostname : [])));
+    const authority = tlsHosts.size === 0 ? undefined : await outsideService?.certify([...tlsHosts]);
     const withWrappers = async (model: Model) => {
       const options = { docker, identity, project, signal, onProgress };
-      const intercepted = await behindInterceptors(model, (node) => this.interceptors.of(node), options);
+      const trusting = authority === undefined ? model : await this.#trust.apply(model, authority, options);
+      const intercepted = await behindInterceptors(trusting, (node) => this.interceptors.of(node), options);
       return hasLoopDisks ? behindBoots(intercepted, options) : intercepted;
     };
     const derived = await withWrappers(filled);
@@ -584,6 +593,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         ? []
         : await removeCluster(this.#docker, this.#identity.cluster, () => this.closeLoopDisks());
 
+    this.#trust.close();
     for (const log of this.#serviceLogs.values()) log.close();
     for (const member of this.realNodes.values()) member.close();
     return leftBehind;

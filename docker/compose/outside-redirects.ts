@@ -10,8 +10,14 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError } from "../../common/index.js";
-import { requireBooted, SystemFailed } from "../../cluster/index.js";
+import { requireBooted, SystemFailed, type ClusterEvent } from "../../cluster/index.js";
 import type { Entrance } from "../../extensions/applications/outside-service/entrance.js";
+import {
+  describeDistrust,
+  hostDialled,
+  hostDistrusted,
+  hostListed,
+} from "../../extensions/applications/outside-service/played-hosts.js";
 import type { OutsideService } from "../../extensions/applications/outside-service/service.js";
 import { inspectContainer } from "../index.js";
 import { callersOfOutside, filterNameOf, servicesWithLinks } from "./file/derive.js";
@@ -40,6 +46,7 @@ export class OutsideRedirects {
     private readonly project: Project,
     private readonly outsideService: OutsideService | undefined,
     private readonly filterOf: FilterOf,
+    private readonly emit: (event: ClusterEvent) => void,
   ) {}
 
   /** Starts the project, with its calls redirected from the first one on. */
@@ -47,6 +54,7 @@ export class OutsideRedirects {
     const callers = callersOfOutside(this.project);
     if (callers.length === 0) return startProject(options);
 
+    this.#recordPlayedHosts();
     const { mocks } = this.project.roles.outside;
     const derived = withOnly(options.derived, [...callers.map(filterNameOf), ...mocks]);
 
@@ -68,6 +76,20 @@ export class OutsideRedirects {
 
     const filter = await this.filterOf(caller);
     for (const fields of this.#redirections.get(caller)?.values() ?? []) await filter?.request("redirect", ...fields);
+  }
+
+  #recordPlayedHosts(): void {
+    const addresses = new Map(this.project.roles.outside.played.map(({ hostname, host }) => [hostname, host]));
+    for (const [host, address] of addresses) this.emit({ type: "declared", record: hostListed.of({ host, address }) });
+
+    const outsideService = requireBooted(this.outsideService, "the outside service");
+    outsideService.onDialled = ({ caller, service: host = "" }) => {
+      if (addresses.has(host)) this.emit({ type: "declared", record: hostDialled.of({ host, caller }) });
+    };
+    outsideService.onDistrust = ({ caller, service: host = "" }) => {
+      this.emit({ type: "declared", record: hostDistrusted.of({ host, caller }) });
+      this.emit({ type: "output", line: describeDistrust({ host, caller }) });
+    };
   }
 
   async #redirectAll({ services, filters }: StartedProject, options: StartOptions): Promise<void> {
@@ -94,8 +116,8 @@ export class OutsideRedirects {
         }),
       );
       // A played host is dialled through the caller's default route, which also leads to the default network's gateway.
-      const ofPlayed = outside.played.map(({ hostname, host, port, protocol }) => {
-        return { network: "bridge", host, port, entrance: { caller, service: hostname, protocol } };
+      const ofPlayed = outside.played.map(({ hostname, host, port, protocol, tls }) => {
+        return { network: "bridge", host, port, entrance: { caller, service: hostname, protocol, tls } };
       });
       return [...ofMocks, ...ofPlayed];
     };

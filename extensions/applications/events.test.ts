@@ -4,6 +4,7 @@ import { expectReaderAndSchemaAgree } from "../../history/testing/event-schema.j
 import { callAbandoned, earlierWorkDone, effectsAwaited, effectsPromised, serviceCalled } from "./effects/events.js";
 import { callClosed } from "./schedule/events.js";
 import { candidatePaused } from "./election/events.js";
+import { hostDialled, hostDistrusted, hostListed } from "./outside-service/played-hosts.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
 import { ruleJudged } from "./rule/events.js";
 
@@ -33,6 +34,9 @@ const events = [
   effectsAwaited.of({ outcome: "arrived", bound_ms: 30_000 }),
   callAbandoned.of({ caller: "n1", ids: [1_100_000_001] }),
   earlierWorkDone.of({ routes: ["POST /charges"] }),
+  hostListed.of({ host: "api.pay.example", address: "192.0.2.1" }),
+  hostDialled.of({ host: "api.pay.example", caller: "n1" }),
+  hostDistrusted.of({ host: "api.pay.example", caller: "n1" }),
   callClosed.of({ caller: "n1", ids: [1_100_000_001], open_ms: 20, is_abandoned: false }),
   requestKindSeen.of({
     link: "api>db",

@@ -18,6 +18,7 @@ import {
   serviceCalled,
 } from "./effects/events.js";
 import { callClosed } from "./schedule/events.js";
+import { hostDialled, hostDistrusted, hostListed, playedHostsChecker } from "./outside-service/played-hosts.js";
 import { candidatePaused } from "./election/events.js";
 import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
@@ -41,6 +42,9 @@ export const extension = {
     callAbandoned,
     earlierWorkDone,
     callClosed,
+    hostListed,
+    hostDialled,
+    hostDistrusted,
     requestKindSeen,
     requestBroken,
     candidatePaused,
@@ -49,5 +53,6 @@ export const extension = {
     matrixJudged,
   ],
   causes: [firstIdCause, slowLeaderCause, noHandoverCause],
+  ofEvents: playedHostsChecker,
   ...running,
 } satisfies Extension;

@@ -229,7 +229,8 @@ describe("x-minos.outside", () => {
 
   test.each([
     ["a misspelt service", { outside: ["bnak"] }, 'unknown service "bnak"'],
-    ["an address with TLS", { outside: ["https://bank.example"] }, "nor a URL with http:// or smtp://"],
+    ["an address of another protocol", { outside: ["ftp://bank.example"] }, "nor a URL of one host with https://"],
+    ["an address with a wildcard", { outside: ["https://*.bank.example"] }, "nor a URL of one host with https://"],
     ["the URL of a service", { outside: ["http://bank:8080"] }, "write only its name"],
     ["a mock that is a node", { outside: ["bank"], nodes: ["app", "bank"] }, "is also listed as a node"],
   ])("%s is refused", (_, own, message) => {

@@ -1,6 +1,6 @@
 // Reads `x-minos.outside`, the list of the addresses at which an application calls its providers.
 //
-//   outside: [wiremock, "smtp://mail.example.com:587"]
+//   outside: [wiremock, "https://api.stripe.com", "smtp://mail.example.com:587"]
 //
 // The name of a service stands for a mock, in front of which Minos records and disturbs the calls. A URL names a host
 // that the file lacks, and that Minos plays by itself. ../outside-redirects.ts leads the calls to Minos.
@@ -17,6 +17,7 @@ export interface PlayedHost {
   readonly host: string;
   readonly port: number;
   readonly protocol: NonNullable<Entrance["protocol"]>;
+  readonly tls?: Entrance["tls"];
 }
 
 export interface Outside {
@@ -25,7 +26,13 @@ export interface Outside {
 }
 
 const hint = "see docs/applications.md#the-outside-service";
-const defaultPorts = { http: 80, smtp: 25 };
+/** What each scheme means. Its port is the default. */
+const schemes = new Map<string, Pick<PlayedHost, "protocol" | "port" | "tls">>([
+  ["http:", { protocol: "http", port: 80 }],
+  ["https:", { protocol: "http", port: 443, tls: "implicit" }],
+  ["smtp:", { protocol: "smtp", port: 25, tls: "starttls" }],
+  ["smtps:", { protocol: "smtp", port: 465, tls: "implicit" }],
+]);
 const isUrl = (entry: string): boolean => entry.includes(":");
 
 /** `containersOf` expands names of services, and `origin` is what an error names. Throws UsageError for a wrong entry. */
@@ -45,8 +52,12 @@ export function outsideOf(
 
   const urls = entries.filter(isUrl).map((entry) => {
     const url = URL.canParse(entry) ? new URL(entry) : null;
-    if (url === null || !["http:", "smtp:"].includes(url.protocol) || url.hostname === "")
-      throw new UsageError(`${origin}: ${entry} is neither a service, nor a URL with http:// or smtp://`, hint);
+    const scheme = schemes.get(url?.protocol ?? "");
+    if (url === null || scheme === undefined || !/^[\w-]+(?:\.[\w-]+)*$/.test(url.hostname))
+      throw new UsageError(
+        `${origin}: ${entry} is neither a service, nor a URL of one host with https://, http://, smtp:// or smtps://`,
+        hint,
+      );
     if (Object.hasOwn(services, url.hostname))
       throw new UsageError(
         `${origin}: ${url.hostname} is a service, so write only its name in place of ${entry}`,
@@ -54,14 +65,13 @@ export function outsideOf(
       );
     if (url.hostname === "localhost" || isIP(url.hostname) !== 0)
       throw new UsageError(`${origin}: ${entry} must have the name of another machine as its host`, hint);
-    return url;
+    return { ...scheme, hostname: url.hostname.toLowerCase(), port: Number(url.port) || scheme.port };
   });
 
-  const played = urls.map(({ protocol: scheme, hostname, port }): PlayedHost => {
-    const protocol = scheme === "smtp:" ? "smtp" : "http";
+  const played = urls.map((url): PlayedHost => {
     // RFC 5737 reserves 192.0.2.0/24 for examples.
-    const host = `192.0.2.${urls.findIndex((url) => url.hostname === hostname) + 1}`;
-    return { hostname, host, port: Number(port) || defaultPorts[protocol], protocol };
+    const host = `192.0.2.${urls.findIndex(({ hostname }) => hostname === url.hostname) + 1}`;
+    return { ...url, host };
   });
   return { mocks: containersOf(names), played };
 }

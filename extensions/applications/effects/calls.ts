@@ -80,7 +80,7 @@ export function whyNoEffect(effects: Effects): UnknownReason | null {
   if (calls.length === 0)
     return unseenReason(
       "the application made no call to the outside service",
-      "name its mock in x-minos.outside, or let it call the address in MINOS_SERVICE_URL from a network that is not internal, without TLS; or give the client the function effects",
+      "name its mock or its provider's URL in x-minos.outside, or let it call the address in MINOS_SERVICE_URL from a network that is not internal; if it refuses private addresses, let it accept that one; or give the client the function effects",
     );
   if (seenRoutes.size > 0)
     return unseenReason(

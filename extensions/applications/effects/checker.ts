@@ -55,6 +55,7 @@ import { hasCells, matrixIn, type Symptom } from "../cells/events.js";
 import { describeMatrix } from "../cells/story.js";
 import { withFindsOfCells } from "../cells/violations.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
+import { whyUnreached } from "../outside-service/played-hosts.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
 import { firstReferenceIn } from "./occurrences.js";
@@ -358,7 +359,8 @@ function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: nu
 }
 
 const whyUnseen = (run: Recorded, effects: Effects): UnknownReason | null => {
-  const noEffect = whyNoEffect(effects);
+  const lacksCalls = effects.promise.source === "service" && effects.calls.length === 0;
+  const noEffect = (lacksCalls ? whyUnreached(othersOf(run)) : null) ?? whyNoEffect(effects);
   return whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
 };
 

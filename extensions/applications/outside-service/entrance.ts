@@ -12,6 +12,8 @@ export interface Entrance {
   readonly mock?: Address;
   /** Default: the first bytes of a connection to the mock tell the protocol. */
   readonly protocol?: Protocol;
+  /** Whether each connection begins with TLS, or a sender of mail may ask for it. Default: neither. */
+  readonly tls?: "implicit" | "starttls" | undefined;
   /** The path with which each call must begin, such as `/5f1c`. */
   readonly basePath?: string;
 }

@@ -1,7 +1,9 @@
 // Speaks HTTP at an entrance (entrance.ts). Each request is read whole and handed to the desk, which decides whether the
 // mock gets it. The mock sees the caller's own headers and bytes, so its stubs and its checks of signatures still match.
 import { createServer, request as send, type IncomingMessage, type ServerResponse } from "node:http";
+import { constants, createServer as createHttp2Server, Http2ServerResponse, type Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { messageOf } from "../../../common/index.js";
 import type { Address } from "../../../cluster/index.js";
 import { jsonAnswer } from "./answers.js";
@@ -11,14 +13,29 @@ import { bytesOf, textOf, type ServiceAnswer, type ServiceRequest } from "./requ
 
 /** Returns the function that serves a connection. */
 export function httpServerOf(entrance: Entrance, desk: Desk): (socket: Socket) => void {
-  const server = createServer({ keepAliveTimeout: keepAliveMs }, (incoming, response) => {
+  const onRequest = (incoming: Incoming, response: Outgoing): void => {
     // A caller that dies in the middle of its request has made no call.
-    serve(entrance, desk, incoming, response).catch(() => response.destroy());
-  });
-  return (socket) => void server.emit("connection", socket);
+    serve(entrance, desk, incoming, response).catch(() => hangUp(response));
+  };
+  const http1 = createServer({ keepAliveTimeout: keepAliveMs }, onRequest);
+  const http2 = createHttp2Server(onRequest);
+
+  return (socket) => {
+    const server = socket instanceof TLSSocket && socket.alpnProtocol === "h2" ? http2 : http1;
+    server.emit("connection", socket);
+  };
 }
 
-async function serve(entrance: Entrance, desk: Desk, incoming: IncomingMessage, response: ServerResponse) {
+type Incoming = IncomingMessage | Http2ServerRequest;
+type Outgoing = ServerResponse | Http2ServerResponse;
+
+/** Other calls share a connection of HTTP/2, so only the stream of this one is reset. */
+function hangUp(response: Outgoing): void {
+  if (response instanceof Http2ServerResponse) response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+  else response.destroy();
+}
+
+async function serve(entrance: Entrance, desk: Desk, incoming: Incoming, response: Outgoing) {
   const { caller, service, mock, basePath = "" } = entrance;
   const { method = "GET", url = "", headers } = incoming;
   const bytes = await bytesOf(incoming);
@@ -36,7 +53,7 @@ async function serve(entrance: Entrance, desk: Desk, incoming: IncomingMessage, 
   response.once("close", () => desk.noteClosed(request));
 
   const answer = hasBasePath ? await desk.take(request) : desk.turnAway(request, forbidden);
-  if (answer === null) return void response.destroy();
+  if (answer === null) return hangUp(response);
 
   response.statusCode = answer.status;
   for (const [name, value = ""] of Object.entries(answer.headers ?? {})) response.setHeader(name, value);
@@ -59,13 +76,13 @@ const hopByHop = new Set([
 ]);
 
 /** The other headers, as their sender has spelt them. Some libraries look a header up by its exact name. */
-function endToEndHeadersOf({ rawHeaders, headers }: IncomingMessage) {
+function endToEndHeadersOf({ rawHeaders, headers }: Incoming) {
   const names = rawHeaders.filter((name, index) => index % 2 === 0 && !hopByHop.has(name.toLowerCase()));
   return Object.fromEntries(names.map((name) => [name, headers[name.toLowerCase()]]));
 }
 
 /** Each call gets a new connection, because the mock may close an idle one just when it is used again. */
-async function forward(incoming: IncomingMessage, bytes: Buffer | null, mock: Address): Promise<ServiceAnswer> {
+async function forward(incoming: Incoming, bytes: Buffer | null, mock: Address): Promise<ServiceAnswer> {
   if (bytes === null) throw new Error("the body is too large");
 
   // A body that came in chunks goes on in one piece. Node would state no length for that of a DELETE or a GET.

@@ -11,10 +11,13 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { messageOf } from "../../../common/index.js";
-import { ClusterError, type Address, type Cluster, type HostedService, type System } from "../../../cluster/index.js";
+import { ClusterError, requireBooted } from "../../../cluster/index.js";
+import type { Address, Cluster, HostedService, System } from "../../../cluster/index.js";
 import { Desk } from "./desk.js";
 import type { Entrance, Protocol } from "./entrance.js";
 import { httpServerOf } from "./http.js";
+import type { Certificates } from "./tls/authority.js";
+import { Handshakes } from "./tls/handshakes.js";
 
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
@@ -35,7 +38,12 @@ export class OutsideService implements HostedService {
   readonly desk = new Desk();
   /** Tells whether an IP address belongs to the run. A cluster sets this if strangers could reach the service's ports. */
   isOwnAddress: (address: string) => Promise<boolean> = async () => true;
+  /** Gets each entrance at its first connection. */
+  onDialled: (entrance: Entrance) => void = () => undefined;
+  /** Gets each entrance whose caller does not trust the run's authority. */
+  onDistrust: (entrance: Entrance) => void = () => undefined;
 
+  #certificates: Certificates | null = null;
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #urlsByCaller = new Map<string, string>();
@@ -48,6 +56,13 @@ export class OutsideService implements HostedService {
     const url = `http://${host}:${port}${basePath}`;
     this.#urlsByCaller.set(caller, url);
     return url;
+  }
+
+  /** Lets the entrances that are opened afterwards speak TLS for these hosts. Returns the certificate that callers must trust. */
+  async certify(hostnames: readonly string[]): Promise<string> {
+    const { certify } = await import("./tls/authority.js");
+    this.#certificates = await certify(hostnames);
+    return this.#certificates.authority;
   }
 
   /**
@@ -83,24 +98,29 @@ export class OutsideService implements HostedService {
   }
 
   close(): void {
+    this.onDistrust = () => undefined;
     for (const server of this.#servers.splice(0)) server.close();
     for (const socket of this.#sockets) socket.destroy();
   }
 
   #tracked(socket: Socket): Socket {
+    // STARTTLS takes all listeners from a socket, so no listener could remove it from the set.
+    for (const earlier of this.#sockets) if (earlier.destroyed) this.#sockets.delete(earlier);
     this.#sockets.add(socket);
-    return socket.on("error", () => undefined).once("close", () => this.#sockets.delete(socket));
+    return socket.on("error", () => undefined);
   }
 
   /** Returns the function that serves each connection to an entrance. */
   #serverOf(entrance: Entrance): (socket: Socket) => Promise<void> {
     const { mock } = entrance;
-    const serveHttp = httpServerOf(entrance, this.desk);
-    let serveSmtp: ((socket: Socket) => void) | undefined;
+    let serve: ((socket: Socket) => void) | undefined;
     let { protocol } = entrance;
+    let isDialled = false;
 
     return async (socket) => {
       if (!(await this.isOwnAddress(socket.remoteAddress ?? ""))) return void socket.destroy();
+      if (!isDialled) this.onDialled(entrance);
+      isDialled = true;
 
       if (protocol === undefined && mock !== undefined) {
         const detected = await detectProtocol(socket, this.#tracked(connect(mock)));
@@ -108,11 +128,24 @@ export class OutsideService implements HostedService {
         protocol = detected;
       }
 
-      if (protocol === "smtp") {
-        const { smtpServerOf } = await import("./smtp.js");
-        serveSmtp ??= await smtpServerOf(entrance, this.desk);
-        serveSmtp(socket);
-      } else serveHttp(socket);
+      serve ??= await this.#speakerOf(entrance, protocol ?? "http");
+      serve(socket);
+    };
+  }
+
+  async #speakerOf(entrance: Entrance, protocol: Protocol): Promise<(socket: Socket) => void> {
+    const { tls } = entrance;
+    const onDistrust = (): void => this.onDistrust(entrance);
+    const handshakes = tls && new Handshakes(requireBooted(this.#certificates, "a certificate").server, onDistrust);
+
+    const speak =
+      protocol === "smtp"
+        ? await (await import("./smtp.js")).smtpServerOf(entrance, this.desk, handshakes)
+        : httpServerOf(entrance, this.desk);
+    if (handshakes && tls === "implicit") return handshakes.before(speak, protocol);
+
+    return (socket) => {
+      speak(socket);
       socket.resume();
     };
   }

@@ -3,6 +3,7 @@
 // The mail is decoded before Minos looks for ids, because Base64 hides them, and quoted-printable may break one across
 // two lines. The mock gets the original bytes. This file is loaded only for the first mail, as its libraries are large.
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import SmtpClient from "nodemailer/lib/smtp-connection";
 import PostalMime from "postal-mime";
 import { SMTPServer, type SMTPServerSession } from "smtp-server";
@@ -11,10 +12,15 @@ import type { Address } from "../../../cluster/index.js";
 import type { Desk } from "./desk.js";
 import { keepAliveMs, mockTimeoutMs, type Entrance } from "./entrance.js";
 import { bytesOf, mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import type { Handshakes } from "./tls/handshakes.js";
 
 /** Returns the function that serves a connection. */
-export async function smtpServerOf(entrance: Entrance, desk: Desk): Promise<(socket: Socket) => void> {
-  const { mock } = entrance;
+export async function smtpServerOf(
+  entrance: Entrance,
+  desk: Desk,
+  handshakes?: Handshakes,
+): Promise<(socket: Socket) => void> {
+  const { mock, tls } = entrance;
   // Some senders log in whenever a server offers that, so Minos offers it only if the mock does.
   const offersLogin = mock === undefined || (await withClient(mock, async ({ allowsAuth }) => allowsAuth));
   const sockets = new WeakMap<SMTPServerSession, Socket>();
@@ -28,7 +34,12 @@ export async function smtpServerOf(entrance: Entrance, desk: Desk): Promise<(soc
 
   const server = new SMTPServer({
     name: "minos",
-    disabledCommands: offersLogin ? ["STARTTLS"] : ["STARTTLS", "AUTH"],
+    disabledCommands: [...(tls === "starttls" ? [] : ["STARTTLS"]), ...(offersLogin ? [] : ["AUTH"])],
+    ...handshakes?.server,
+    onSecure(secure, _, done) {
+      if (secure instanceof TLSSocket) handshakes?.noteSecured(secure);
+      done();
+    },
     authOptional: true,
     allowInsecureAuth: true,
     disableReverseLookup: true,
@@ -52,6 +63,13 @@ export async function smtpServerOf(entrance: Entrance, desk: Desk): Promise<(soc
     const connection = [...server.connections].at(-1);
     if (connection === undefined) return;
     sockets.set(connection.session, socket);
+
+    // The library has no event for the start of a handshake.
+    const upgrade = connection.upgrade.bind(connection);
+    connection.upgrade = (...callbacks) => {
+      upgrade(...callbacks);
+      handshakes?.watch(socket);
+    };
 
     // The library would greet only after 100 ms, to catch spammers. That would limit a worker to ten mails a second.
     connection.connectionReady();

@@ -1,0 +1,59 @@
+// Decides which files and variables make a service trust the run's authority, beside all that it trusts already.
+import { X509Certificate } from "node:crypto";
+import { posix } from "node:path";
+import { rootCertificates } from "node:tls";
+import { authorityInside } from "../../../extensions/applications/outside-service/played-hosts.js";
+import type { Bundles } from "./bundles.js";
+import { certificatesInStore, storeOf } from "./java-store.js";
+
+export interface Additions {
+  /** The content that the service sees at each path. */
+  readonly files: ReadonlyMap<string, Buffer | string>;
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+const folderInside = posix.dirname(authorityInside);
+
+const certificatesInPem = (content: Buffer): readonly string[] =>
+  content.toString("latin1").match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+
+/** Returns null for a file that is no bundle, or that holds a private key. */
+function withAuthority(content: Buffer, authority: string, javaPassword: string): Buffer | null {
+  if (content.includes("PRIVATE KEY")) return null;
+  if (isPem(content)) return Buffer.concat([content, Buffer.from(`\n${authority}`)]);
+
+  const certificates = isJavaStore(content) ? certificatesInStore(content) : [];
+  return certificates.length === 0 ? null : storeOf([...certificates, new X509Certificate(authority)], javaPassword);
+}
+
+/** The source of a program may embed certificates too, but it does not end with one. */
+const isPem = (content: Buffer): boolean => content.toString("latin1").trimEnd().endsWith("-----END CERTIFICATE-----");
+/** JKS begins with the bytes FE ED, and PKCS #12 with a sequence. */
+const isJavaStore = ([first]: Buffer): boolean => first === 0xfe || first === 0x30;
+
+export function additionsFor({ files: found, ofVariables, javaPassword }: Bundles, authority: string): Additions {
+  const files = new Map<string, Buffer | string>([[authorityInside, authority]]);
+  for (const [path, content] of found) {
+    const extended = withAuthority(content, authority, javaPassword);
+    if (extended !== null) files.set(path, extended);
+  }
+
+  // Node.js has its authorities built in, and adds those of its variable. SSL_CERT_FILE replaces a program's bundle
+  // instead, so its file has all that the service has trusted.
+  const trusted = new Set(found.values().flatMap(certificatesInPem));
+  const defaults = new Map<string, readonly string[] | null>([
+    ["NODE_EXTRA_CA_CERTS", []],
+    ["SSL_CERT_FILE", trusted.size > 0 ? [...trusted] : rootCertificates],
+  ]);
+  const stated = ofVariables.entries().map(([name, content]) => [name, content && certificatesInPem(content)] as const);
+
+  const environment: Record<string, string> = {};
+  for (const [variable, certificates] of new Map([...defaults, ...stated])) {
+    // A file that the service only makes when it starts cannot be extended, and must not be replaced.
+    if (certificates === null) continue;
+    const path = `${folderInside}/${variable}.pem`;
+    files.set(path, [...certificates, authority].join("\n"));
+    environment[variable] = path;
+  }
+  return { files, environment };
+}

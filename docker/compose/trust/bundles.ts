@@ -1,0 +1,176 @@
+// Finds the CA bundles that a service sees: the files from which its programs learn which authorities to trust.
+//
+// A bundle may lie in the image or in a mount, and a library may bring its own. So Minos looks from inside: a short-lived
+// container with the service's image and mounts, and without a network, runs the image's `find`. An image that lacks
+// this program is still searched at the usual places of a system, and at the paths that the service's settings name.
+import type { IncomingMessage } from "node:http";
+import { posix } from "node:path";
+import type { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import type Docker from "dockerode";
+import { allOrFirstError } from "../../../common/index.js";
+import { ClusterError } from "../../../cluster/index.js";
+import { callEngine, inspectContainer, labelsOf, readArchive } from "../../index.js";
+import { shortNameOf } from "../file/derive.js";
+import { unescapeDollars, without, type Model, type Mount, type Service } from "../file/model.js";
+import { maxQuotedLines } from "../file/project.js";
+import type { StartOptions } from "../start.js";
+import { defaultStorePassword } from "./java-store.js";
+
+export type SearchOptions = Pick<StartOptions, "docker" | "identity" | "project" | "signal" | "onProgress">;
+
+export interface Bundles {
+  /** The content of each file that may be a bundle, by its path without links. */
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** For each of `bundleVariables` that the service or its image sets, the content of that file, or null if there is none. */
+  readonly ofVariables: ReadonlyMap<string, Buffer | null>;
+  readonly javaPassword: string;
+}
+
+/** The variables in which a user may name a bundle. */
+const bundleVariables = [
+  "SSL_CERT_FILE",
+  "NODE_EXTRA_CA_CERTS",
+  "REQUESTS_CA_BUNDLE",
+  "CURL_CA_BUNDLE",
+  "AWS_CA_BUNDLE",
+  "HTTPLIB2_CA_CERTS",
+  "GRPC_DEFAULT_SSL_ROOTS_FILE_PATH",
+  "DENO_CERT",
+];
+/** The names that systems, certifi, Stripe, Twilio, botocore, httplib2, gRPC and the JDK give their bundles. */
+const namePatterns = ["*cacert*", "*ca[-_]cert*", "*ca[-_]bundle*", "cert.pem", "roots.pem"];
+const systemBundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
+/** `find` counts in blocks of 512 bytes. A bundle of public authorities has 100 to 700 KB. */
+const sizeTests = ["-size", "+40", "-size", "-8000"];
+const maxFileBytes = 4 * 2 ** 20;
+const maxFiles = 100;
+const searchTimeoutMs = 120_000;
+
+/** The volumes of the run must stay empty until their services fill them, so the search gets anonymous ones instead. */
+function mountsToSearch({ volumes = [] }: Service, { project }: SearchOptions): readonly Mount[] {
+  return volumes
+    .filter(({ target }) => !target.startsWith("/dev/"))
+    .map((mount) =>
+      mount.type === "volume" && !Object.hasOwn(project.copies, mount.source ?? "")
+        ? without(mount, "source", "volume")
+        : mount,
+    );
+}
+
+function searcherFor(name: string, service: Service, options: SearchOptions): Service {
+  const volumes = mountsToSearch(service, options);
+  const names = namePatterns.flatMap((pattern) => ["-o", "-name", pattern]).slice(1);
+  const starts = ["/", ...volumes.map(({ target }) => target)];
+  const kept = ["image", "platform", "pull_policy", "environment", "working_dir", "secrets", "configs"];
+  return {
+    ...Object.fromEntries(Object.entries(service).filter(([field]) => kept.includes(field))),
+    volumes,
+    entrypoint: ["find", ...starts, "-xdev", "-type", "f", "(", ...names, ")", ...sizeTests],
+    command: [],
+    user: "0:0",
+    tty: true,
+    network_mode: "none",
+    healthcheck: { disable: true },
+    logging: { driver: "json-file" },
+    container_name: shortNameOf(options.identity, `bundles-${name}`),
+    labels: labelsOf(options.identity, "volume"),
+  };
+}
+
+/** Returns the bundles of these services, in their order. Rejects with ClusterError. */
+export async function findBundles(model: Model, names: readonly string[], options: SearchOptions) {
+  const { docker, project, signal, onProgress } = options;
+  const searchers = names.map((name) => ({ name, searcher: searcherFor(name, model.services[name] ?? {}, options) }));
+  const services = Object.fromEntries(searchers.map(({ name, searcher }) => [`${name}-minos-bundles`, searcher]));
+
+  const args = ["up", "--no-start", "--no-build"];
+  const { isOk, errors } = await project.call(
+    args,
+    { ...without(model, "networks"), services },
+    { signal, onProgress },
+  );
+  if (!isOk)
+    throw new ClusterError(
+      `Docker Compose could not create the containers in which Minos looks for the CA bundles of ${names.join(", ")}`,
+      null,
+      errors.slice(-maxQuotedLines),
+    );
+
+  return allOrFirstError(
+    searchers.map(async ({ name, searcher }) => {
+      const container = docker.getContainer(searcher.container_name ?? "");
+      const bundles = await bundlesIn(container, name, model.services[name] ?? {}, signal);
+      await callEngine(`remove ${container.id}`, () => container.remove({ force: true, v: true }));
+      return bundles;
+    }),
+  );
+}
+
+async function bundlesIn(
+  container: Docker.Container,
+  name: string,
+  service: Service,
+  signal: AbortSignal,
+): Promise<Bundles> {
+  const { Config } = await inspectContainer(container, name);
+  const environment = new Map(Config.Env.map((entry) => entry.split(/=(.*)/s, 2) as [string, string]));
+  const read = (path: string) => readFile(container, posix.resolve("/", Config.WorkingDir, path));
+
+  const words = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(unescapeDollars);
+  const settings = [...environment.values(), ...words].join(" ");
+  const javaProperty = (property: string) => new RegExp(`-Djavax\\.net\\.ssl\\.${property}=(\\S+)`).exec(settings)?.[1];
+
+  const files = new Map<string, Buffer>();
+  const paths = new Set(
+    [...systemBundles, javaProperty("trustStore") ?? [], ...(await search(container, signal))].flat(),
+  );
+  for (const path of paths.values().take(maxFiles)) {
+    const file = await read(path);
+    if (file !== null) files.set(file.path, file.content);
+  }
+
+  const ofVariables = new Map<string, Buffer | null>();
+  for (const variable of bundleVariables) {
+    const path = environment.get(variable) ?? "";
+    if (path !== "") ofVariables.set(variable, (await read(path))?.content ?? null);
+  }
+  return { files, ofVariables, javaPassword: javaProperty("trustStorePassword") ?? defaultStorePassword };
+}
+
+async function search(container: Docker.Container, signal: AbortSignal): Promise<readonly string[]> {
+  const hasFind = await container.start().then(
+    () => true,
+    () => false,
+  );
+  if (!hasFind) return [];
+
+  const read = async (abortSignal: AbortSignal) =>
+    text(await container.logs({ follow: true, stdout: true, abortSignal }));
+  const output = await callEngine("look for CA bundles", read, { timeoutMs: searchTimeoutMs, signal });
+  return output.split(/\r?\n/).filter((line) => line.startsWith("/"));
+}
+
+/** What the engine says about a path. `linkTarget` is the end of a chain of links. */
+interface PathStat {
+  readonly size: number;
+  readonly mode: number;
+  readonly linkTarget: string;
+}
+
+/** Returns null unless the path leads to a regular file that is not too large. */
+async function readFile(container: Docker.Container, path: string): Promise<{ path: string; content: Buffer } | null> {
+  const answer = (await container.infoArchive({ path }).catch(() => null)) as IncomingMessage | null;
+  const header = answer?.resume().headers["x-docker-container-path-stat"];
+  if (typeof header !== "string") return null;
+
+  const { size, mode, linkTarget } = JSON.parse(Buffer.from(header, "base64").toString()) as PathStat;
+  if (linkTarget !== "" && linkTarget !== path) return readFile(container, linkTarget);
+  // The bits above the permissions say that the path is a folder, a device or the like.
+  if (mode > 0o777 || size > maxFileBytes) return null;
+
+  const [file] = await callEngine(`read ${path}`, async () =>
+    readArchive((await container.getArchive({ path })) as Readable),
+  );
+  return file === undefined ? null : { path, content: file.content };
+}
