@@ -7,9 +7,19 @@ import { candidatePaused } from "./election/events.js";
 import { hostDialled, hostDistrusted, hostListed } from "./outside-service/played-hosts.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
 import { ruleJudged } from "./rule/events.js";
+import { webhookDelivered, webhookDue } from "./webhooks/events.js";
 
 const events = [
-  effectsPromised.of({ delivery: "exactly-once", ordered: false, source: "service", routes: ["POST /charges"] }),
+  effectsPromised.of({
+    delivery: "exactly-once",
+    ordered: false,
+    source: "both",
+    routes: ["POST /charges"],
+    route_promises: [{ route: "MAIL *", delivery: "at-least-once" }],
+    has_webhooks: true,
+  }),
+  webhookDue.of({ id: 1_100_000_001, event: "evt_1100000001_1", route: "POST /charges", trouble: "twice" }),
+  webhookDelivered.of({ event: "evt_1100000001_1", node: "n1", began_ns: 1, error: "404" }),
   serviceCalled.of({
     caller: "n1",
     method: "POST",

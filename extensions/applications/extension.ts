@@ -24,6 +24,7 @@ import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
 import { ruleJudged } from "./rule/events.js";
 import { hitLanded, matrixJudged } from "./cells/events.js";
+import { webhookDelivered, webhookDue } from "./webhooks/events.js";
 
 export const extension = {
   name: "applications",
@@ -51,6 +52,8 @@ export const extension = {
     ruleJudged,
     hitLanded,
     matrixJudged,
+    webhookDue,
+    webhookDelivered,
   ],
   causes: [firstIdCause, slowLeaderCause, noHandoverCause],
   ofEvents: playedHostsChecker,

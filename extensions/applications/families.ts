@@ -10,6 +10,7 @@ import {
   troubleOfOutsideService,
 } from "./outside-service/families.js";
 import { brokenServiceConnections, killedCallers } from "./requests/families.js";
+import { troubleOfWebhooks } from "./webhooks/fault.js";
 
 export const families: readonly Family[] = [
   {
@@ -76,6 +77,14 @@ export const families: readonly Family[] = [
     weight: 8,
     needsSteadyLoad: true,
     draw: refusalOfId,
+  },
+  {
+    name: "webhooks",
+    comesBefore: "own-faults",
+    weight: 12,
+    needsSteadyLoad: true,
+    drawsPerTrial: 4,
+    draw: troubleOfWebhooks,
   },
   ...familiesOfCells,
 ];

@@ -13,6 +13,7 @@ import { collectRuleJudgement } from "./rule/rule-judgement.js";
 import { subjectsOfApplications } from "./progress/stalls.js";
 import { Candidates, electionOf } from "./election/candidates.js";
 import { eventsOfDamage } from "./way/damage.js";
+import { observeWebhooks } from "./webhooks/observer.js";
 import { messageOf } from "../../common/index.js";
 
 export function observeApplication(run: RunContext): Observer | null {
@@ -22,6 +23,7 @@ export function observeApplication(run: RunContext): Observer | null {
 
   const election = electionOf(run.test);
   const cells = observeCells(run);
+  const webhooks = observeWebhooks(run);
   let effects: RunningWorkload | undefined;
   return {
     ...requests,
@@ -32,6 +34,11 @@ export function observeApplication(run: RunContext): Observer | null {
       effects = load.workloads.find(({ workload }) => workload.awaitsEffects === true);
       calls?.beforeLoad?.(load);
       requests?.beforeLoad?.(load);
+      webhooks?.beforeLoad?.(load);
+    },
+    async afterTeardown() {
+      await webhooks?.afterTeardown?.();
+      return requests?.afterTeardown?.();
     },
     ...(election && { backgroundRequests: (context) => new Candidates({ ...election, ...context }) }),
     betweenTrials(context) {

@@ -15,8 +15,9 @@ import { errorAnswers } from "./requests/error-answers.js";
 import { killCaller } from "./requests/kill-caller.js";
 import { ruleWorkload } from "./rule/workload.js";
 import { withTraffic } from "./way/retell.js";
+import { webhooksFault } from "./webhooks/fault.js";
 
-const faults = [killCaller, errorAnswers, outsideServiceFault, clientPause, cellsFault] as const;
+const faults = [killCaller, errorAnswers, outsideServiceFault, clientPause, cellsFault, webhooksFault] as const;
 
 declare module "../../nemesis/index.js" {
   interface KindsOfExtensions {

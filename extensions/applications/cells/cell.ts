@@ -4,13 +4,14 @@
 //   api > db: INSERT INTO orders …           ok             ok            ok             ok
 //   api > queue: LPUSH jobs                  lost           lost          ok             lost
 //   worker > outside: POST /mails            ok             ·             ok             ok
+import { isKindOfWebhook, type WebhookTrouble } from "../webhooks/events.js";
 
 /** The server of the steps that are calls to the outside service. No service of a compose file can have this name. */
 export const outsideServer = "the outside service";
 
-/** A request or a call that belongs to an id. Nothing in it differs between ids, replicas or runs. */
+/** A request, a call or a webhook that belongs to an id. Nothing in it differs between ids, replicas or runs. */
 export type WayStep = {
-  /** The tier that calls, and the tier that is called or `outsideServer`. */
+  /** The tier that calls, and the tier that is called or `outsideServer`. As with a pushed message, the caller of a webhook is its receiver. */
   readonly caller: string;
   readonly server: string;
   /** The kind of the request, or the route of the call. */
@@ -21,6 +22,7 @@ export type WayStep = {
 
 /**
  * The ways to break a step, with the cheapest first.
+ * - `webhook-twice`, `webhook-early`, `webhook-at-once`, `webhook-late`: the troubles of a webhook (../webhooks/events.ts).
  * - `error-answer`: the server does nothing, and answers with an error that a retry may cure, such as a deadlock or 503.
  * - `other-error`: the same with an error of another sort, such as that the server is read-only, or 429.
  * - `request-lost`: the connection closes, and the server never gets the request.
@@ -33,6 +35,10 @@ export type WayStep = {
  * - `refused-for-good`: it refuses them for ever. The id itself is then excused, but those behind it must go on.
  */
 export const breakages = [
+  "webhook-twice",
+  "webhook-early",
+  "webhook-at-once",
+  "webhook-late",
   "error-answer",
   "other-error",
   "request-lost",
@@ -63,6 +69,10 @@ export type Cell = {
   /** Set if the steady load runs beside the cell. */
   readonly under_load?: true;
 };
+
+export const isWebhook = ({ server, kind }: WayStep): boolean => server === outsideServer && isKindOfWebhook(kind);
+export const isCall = (step: WayStep): boolean => step.server === outsideServer && !isWebhook(step);
+export const isOfWebhook = (how: Breakage): how is `webhook-${WebhookTrouble}` => how.startsWith("webhook-");
 
 export const isKill = (how: Breakage): boolean => how === "killed-before" || how === "killed-after";
 

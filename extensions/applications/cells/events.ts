@@ -27,6 +27,8 @@ export type Symptom = {
   /** The class of the violation, such as "lost effect". */
   readonly class: string;
   readonly route?: string | undefined;
+  /** Set if the effect is the one that the client lists, in a run that judges calls too. */
+  readonly is_listed?: true | undefined;
   /** Set if the ids after the one that was hit have suffered. */
   readonly of_later_ids?: true | undefined;
   /** Set if the checker only suspects the violation, as when nobody has stated a bound. */
@@ -101,6 +103,7 @@ const outcome = oneOf(cellOutcomes);
 const symptom = object<Symptom>({
   class: isString,
   route: optional(isString),
+  is_listed: optional(isTrue),
   of_later_ids: optional(isTrue),
   is_suspect: optional(isTrue),
 });

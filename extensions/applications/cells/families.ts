@@ -38,7 +38,14 @@ const cellsUpTo =
 const traits = { weight: 1, fillsRun: true, endsRun: true, needsSteadyLoad: true, choosesTiers: true } as const;
 
 /** The families that break the same steps as the matrix in the same ways, but for many ids at once. */
-const standsFor = ["service-connections", "killed-callers", "outside-failures", "outside-outages", "refused-ids"];
+const standsFor = [
+  "service-connections",
+  "killed-callers",
+  "outside-failures",
+  "outside-outages",
+  "refused-ids",
+  "webhooks",
+];
 
 export const familiesOfCells: readonly Family[] = [
   { name: "matrix", ...traits, precedesSearch: true, standsFor, draw: cellsUpTo(2) },

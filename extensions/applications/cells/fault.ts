@@ -3,6 +3,7 @@ import * as v from "valibot";
 import { ClusterError, partOf, type Cluster, type NodeName } from "../../../cluster/index.js";
 import { confirmGathered, defineKind, fields, type Action, type NodeControl } from "../../../nemesis/index.js";
 import { partsOf } from "../../../workloads/index.js";
+import { latenessMsOf } from "../webhooks/sender.js";
 import { breakages, type Cell } from "./cell.js";
 import { Bench, CellsStopped, type BenchParts } from "./live/bench.js";
 import { Hits } from "./live/hits.js";
@@ -65,6 +66,7 @@ class CellsAction implements Action {
       ids,
       recording: context.recording,
       holdMs: Math.max(hold.minMs, hold.leases * (context.system.timing.leaseMs ?? 0)),
+      lateMs: latenessMsOf(context.system.timing.leaseMs),
       isUnderWay: (followed) => !hasArrived(followed, this.#ways) || ids.nowMs() - followed.seenMs < tidyUpMs,
     });
 

@@ -22,6 +22,10 @@ function quoted({ kind, nth }: WayStep): string {
 }
 
 const clauses: Readonly<Record<Breakage, (step: WayStep, request: string) => string>> = {
+  "webhook-twice": ({ caller }, request) => `${caller} gets the ${request} again after it has acknowledged that`,
+  "webhook-early": ({ caller }, request) => `${caller} gets the ${request} before that call has its answer`,
+  "webhook-at-once": ({ caller }, request) => `${caller} gets the ${request} twice at the same time`,
+  "webhook-late": ({ caller }, request) => `${caller} gets the ${request} only after a long delay`,
   "error-answer": ({ caller, server }, request) =>
     `${server} answers ${request} of ${caller} with ${server === outsideServer ? "503" : "an error"}`,
   "other-error": ({ caller, server }, request) =>
@@ -53,8 +57,8 @@ export function conditionOf(cell: Cell): string {
   return `${clauseOf(first)}, and ${isRetry(cell) ? "the retry fares alike" : `during the recovery ${clauseOf(second)}`}`;
 }
 
-export function outcomeOf({ class: name, route, of_later_ids: isOfOthers }: Symptom): string {
-  const effect = route === undefined ? "the effect" : `\`${route}\``;
+export function outcomeOf({ class: name, route, is_listed: isListed, of_later_ids: isOfOthers }: Symptom): string {
+  const effect = route === undefined ? `the ${isListed === true ? "listed " : ""}effect` : `\`${route}\``;
   const whose = isOfOthers === true ? " for other ids" : "";
   if (name === "lost effect") return `${effect} never happens${whose}`;
   if (name === "overdue effect") return `${effect} is overdue${whose}`;

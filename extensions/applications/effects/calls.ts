@@ -5,6 +5,7 @@ import { type HistoryEvent } from "../../../history/index.js";
 import { faultSpans, unknownReason, type UnknownReason } from "../../../checker/index.js";
 import type { RouteRule } from "../outside-service/routes.js";
 import { adviceOnAnswers } from "./first-id.js";
+import { deliveryOf, effectsFrom, judgesCalls } from "./promise.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, Occurrence, TimedCall } from "./submissions.js";
 import {
@@ -44,7 +45,7 @@ export function whyTurnedAway(calls: readonly TimedCall[]): UnknownReason | null
 }
 
 const unreadCallsOf = ({ promise, calls }: Effects): Effects["calls"] =>
-  promise.source === "service" ? calls.filter((call) => call.unread_body === true) : [];
+  judgesCalls(promise) ? calls.filter((call) => call.unread_body === true) : [];
 
 /** Says which calls may hide effects, or returns null if Minos has read them all. */
 export function whyUnread(effects: Effects): UnknownReason | null {
@@ -66,8 +67,12 @@ export function whyUnread(effects: Effects): UnknownReason | null {
 /** Says why no effect was seen, which is more often a mistake in the set-up than a loss of everything. Null if some were. */
 export function whyNoEffect(effects: Effects): UnknownReason | null {
   const { promise, calls, sequences } = effects;
+  if (promise.source === "both")
+    return whyNoEffect(effectsFrom(effects, "service")) ?? whyNoEffect(effectsFrom(effects, "client"));
+
   const seenRoutes = new Set(sequences.flatMap(({ occurrences }) => occurrences.map(({ call }) => routeOf(call))));
-  const unusedRoute = promise.routes?.find((route) => !seenRoutes.has(route));
+  const stated = [...(promise.routes ?? []), ...(promise.route_promises ?? []).map(({ route }) => route)];
+  const unusedRoute = judgesCalls(promise) ? stated.find((route) => !seenRoutes.has(route)) : undefined;
   if (seenRoutes.size > 0 && unusedRoute === undefined) return null;
 
   const obstacle = whyTurnedAway(calls) ?? whyUnread(effects);
@@ -164,9 +169,10 @@ export const sharedIdReason = ({ id, call }: Occurrence): UnknownReason =>
 
 /** Says that the verdict rests on idempotency keys of which nobody has stated that the real provider honours them. */
 function warningsOfKeys({ promise, calls }: Effects): readonly string[] {
-  if (promise.source === "client" || promise.delivery === "at-least-once") return [];
+  if (promise.source === "client") return [];
 
-  const absorbed = calls.filter(
+  const unrepeatable = calls.filter(({ route }) => deliveryOf(promise, route) !== "at-least-once");
+  const absorbed = unrepeatable.filter(
     (call) => (call.result === "repeat" && !isIdempotentMethod(call.method)) || call.repeated_ids !== undefined,
   );
   return [...new Set(absorbed.flatMap((call) => call.assumed_key_in ?? []))].map(

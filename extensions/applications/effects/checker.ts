@@ -7,7 +7,8 @@
 //   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
 //   its first effect comes first. Refused submits do not count.
 //
-// At the outside service, each route has its own effects, so these rules hold for each by itself (routes.ts).
+// At the outside service, each route has its own effects, so these rules hold for each by itself (routes.ts), and for the
+// client's listings. Each of these kinds of effects may have a promise of its own (promise.ts).
 //
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
 // only if the run has waited for it on a healed system (extensions/applications/progress/late-effects.ts), and either for a bound that the
@@ -59,8 +60,9 @@ import { whyUnreached } from "../outside-service/played-hosts.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
 import { firstReferenceIn } from "./occurrences.js";
+import { deliveryOf, describePromise, effectsFrom, judgesCalls, promisesOnly } from "./promise.js";
 import { excusedWithoutEffect } from "./refused-for-good.js";
-import { routeOf } from "./routes.js";
+import { hasSucceeded, routeOf } from "./routes.js";
 import {
   effectsAt,
   effectsIn,
@@ -72,6 +74,7 @@ import {
   type Occurrence,
   type Submission,
 } from "./submissions.js";
+import { hadWebhookBy, waitsForMinos, whyNoWebhookArrived } from "../webhooks/evidence.js";
 import { lateEffectNsOf } from "./windows.js";
 import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js";
 
@@ -85,6 +88,14 @@ export interface IdFailure {
 /** The ids that have failed, or of which the evidence cannot tell. All other ids have kept the promise so far. */
 export type IdVerdicts = ReadonlyMap<string, IdFailure | "undecided">;
 
+type KindOfEffect = Pick<Symptom, "route" | "is_listed">;
+
+/** The listings are named only if there are calls to tell them from. */
+function kindOf({ promise }: Effects, isListed: boolean, route: string | undefined): KindOfEffect {
+  if (route !== undefined) return { route };
+  return isListed && promise.source === "both" ? { is_listed: true } : {};
+}
+
 /**
  * Keeps the first few violations of each class, one for each id, because many listings may show the same one. It also keeps the
  * first with each `cause`, so that a frequent flaw hides no rare one.
@@ -95,13 +106,13 @@ class Findings {
   doubt: UnknownReason | null = null;
   /** The latest violation of each id. A job that runs again repeats its routes in their order, so that is the furthest one. */
   readonly byId = new Map<string, IdFailure | "undecided">();
-  /** The route whose effects are being judged. */
-  route: string | undefined;
+  /** The kind of effects that is being judged. */
+  kind: KindOfEffect = {};
   readonly #idsByClass = new Map<string, Set<string>>();
   readonly #shownCauses = new Set<string>();
 
   add(name: string, id: string, explain: () => Violation, cause = ""): void {
-    this.byId.set(id, { symptom: { class: name, ...(this.route !== undefined && { route: this.route }) }, explain });
+    this.byId.set(id, { symptom: { class: name, ...this.kind }, explain });
     const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
     if (ids.has(id)) return;
 
@@ -139,7 +150,7 @@ const mayBeForOtherWork = ({ call: first }: Occurrence, { call: second }: Occurr
 
 /** Applies the rules that no later event can undo to one sequence of effects. */
 function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
-  const { promise, submissions } = effects;
+  const { promise, submissions, webhooks } = effects;
   const firstById = new Map<string, Occurrence>();
   const firstEffects: FirstEffect[] = [];
 
@@ -153,7 +164,7 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
 
     const first = firstById.get(id);
     if (first !== undefined) {
-      if (promise.delivery === "at-least-once") continue;
+      if (deliveryOf(promise, occurrence.call?.route) === "at-least-once") continue;
       // An id that stood aside in its first call must not hide two later ones that are about it.
       if (first.asideIn !== undefined) firstById.set(id, occurrence);
       if (mayBeForOtherWork(first, occurrence)) {
@@ -169,12 +180,13 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     firstById.set(id, occurrence);
 
     // The effect of a refused submit has no right place in the order, so the other ids are not compared with it.
+    // Nor has one that may have waited for a webhook, because those come in any order.
     const seenNs = occurrence.call?.timeNs ?? sequence.listing?.returnNs ?? Infinity;
     if (isRefusedUntil(submission, seenNs))
       findings.addIfCertain("effect of a refused submit", id, [occurrence], () =>
         explainer.refused(sequence, submission, occurrence),
       );
-    else firstEffects.push({ submission, occurrence });
+    else if (!hadWebhookBy(webhooks.get(id) ?? [], seenNs)) firstEffects.push({ submission, occurrence });
   }
 
   if (promise.ordered) judgeOrder(sequence, firstEffects, explainer, findings);
@@ -203,25 +215,31 @@ function judgeOrder(
 
 const othersOf = (run: Recorded): readonly HistoryEvent[] => listsOf(run).others;
 
+const explainersOf = (effects: Effects, run: Recorded) => ({
+  service: new Explainer(effectsFrom(effects, "service"), run.clock, othersOf(run)),
+  client: new Explainer(effectsFrom(effects, "client"), run.clock, othersOf(run)),
+});
+
 function judgeSequences(run: Recorded) {
   const effects = effectsIn(listsOf(run).operations, othersOf(run));
-  const explainer = new Explainer(effects, run.clock, othersOf(run));
+  const explainers = explainersOf(effects, run);
   const findings = new Findings();
-  const reference = firstReferenceIn(effects.sequences[0]?.occurrences ?? []);
+  const reference = firstReferenceIn(effects.sequences.find(({ listing }) => listing === null)?.occurrences ?? []);
   if (reference !== undefined) findings.doubt = asideReason(reference);
 
   for (const { occurrences, listing } of effects.sequences) {
     for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values()) {
-      findings.route = ofRoute[0]?.call?.route;
+      findings.kind = kindOf(effects, listing !== null, ofRoute[0]?.call?.route);
+      const explainer = listing === null ? explainers.service : explainers.client;
       judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);
     }
   }
 
   for (const repeat of effects.calls.filter((call) => call.other_body === "forbidden")) {
     const [submission] = repeat.ids.flatMap((id) => effects.submissions.find(String(id), null) ?? []);
-    findings.route = repeat.route;
+    findings.kind = kindOf(effects, false, repeat.route);
     if (submission !== undefined)
-      findings.add("key with two bodies", submission.id, () => explainer.otherBody(submission, repeat));
+      findings.add("key with two bodies", submission.id, () => explainers.service.otherBody(submission, repeat));
   }
   return { effects, findings };
 }
@@ -327,9 +345,11 @@ function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: nu
   if (missing.length === 0) return {};
 
   const finding = `${plural(missing.length, "accepted id")} had no effect`;
-  const provable = missing.filter(
-    ({ listing }) => effects.promise.source === "service" || (listing !== null && hasMarks),
-  );
+  const owed = missing.filter(({ submission }) => !waitsForMinos(effects.webhooks.get(submission.id) ?? [], awaited));
+  if (owed.length === 0)
+    return { unknown: [unknownReason("not-settled", `${finding}, but Minos was late with their webhooks`)] };
+
+  const provable = owed.filter(({ source, listing }) => source === "service" || (listing !== null && hasMarks));
   const lost = provable.filter((loss) => !isLastAnswerOutdated(loss, effects));
   const doubt =
     doubtOfLoss(run, awaited) ?? (provable.length > 0 && lost.length === 0 ? "the last listings failed" : null);
@@ -342,13 +362,15 @@ function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: nu
   const turnedAway = whyTurnedAway(lost.flatMap(lastCallOf));
   if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };
 
-  const explainer = new Explainer(effects, run.clock, othersOf(run));
+  const explainers = explainersOf(effects, run);
   const certain = lost.filter(({ route }) => route?.because !== "usual");
   const shown = certain.length > 0 ? certain : lost;
   const lateNsOf = (loss: MissingEffect): TimeNs | undefined =>
-    isBetweenTrials && awaited !== undefined ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
+    isBetweenTrials && awaited !== undefined
+      ? lateEffectNsOf(effectsFrom(ofWholeRun, loss.source), loss, awaited.time)
+      : undefined;
   const violations = examplesOf(shown, othersOf(run)).map((loss) =>
-    withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total),
+    withCount(explainers[loss.source].lost(loss, awaited, lateNsOf(loss)), shown.length, total),
   );
 
   const [first] = violations;
@@ -359,17 +381,22 @@ function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: nu
 }
 
 const whyUnseen = (run: Recorded, effects: Effects): UnknownReason | null => {
-  const lacksCalls = effects.promise.source === "service" && effects.calls.length === 0;
-  const noEffect = (lacksCalls ? whyUnreached(othersOf(run)) : null) ?? whyNoEffect(effects);
+  const lacksCalls = judgesCalls(effects.promise) && effects.calls.length === 0;
+  // Without a call there is no webhook, and without a webhook there may be no further effect.
+  const needsWebhook = effects.promise.has_webhooks === true && effects.calls.some(hasSucceeded);
+  const noEffect =
+    (lacksCalls ? whyUnreached(othersOf(run)) : null) ??
+    (needsWebhook ? whyNoWebhookArrived(effects.webhooks) : null) ??
+    whyNoEffect(effects);
   return whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
 };
 
-function verdictOfLoss(loss: MissingEffect, { violations = [], unknown = [] }: Losses): IdFailure | "undecided" {
+function verdictOfLoss(kind: KindOfEffect, { violations = [], unknown = [] }: Losses): IdFailure | "undecided" {
   const [doubt] = unknown;
   const violation = violations[0] ?? doubt?.suspected;
   if (violation === undefined) return "undecided";
 
-  const symptom = { class: violation.class, ...(loss.route && { route: loss.route.name }) };
+  const symptom = { class: violation.class, ...kind };
   return {
     symptom: { ...symptom, ...(doubt && { is_suspect: true }) },
     explain: () => violation,
@@ -381,7 +408,7 @@ function verdictOfLoss(loss: MissingEffect, { violations = [], unknown = [] }: L
 export function failuresOfIds(run: Recorded): IdVerdicts {
   const { effects, findings } = judgeSequences(run);
   const verdicts = findings.byId;
-  if (effects.promise.delivery === "at-most-once") return verdicts;
+  if (promisesOnly(effects, "at-most-once")) return verdicts;
 
   const isUnseen = whyUnseen(run, effects) !== null;
   const waits = effectsAwaited.in(othersOf(run));
@@ -394,7 +421,8 @@ export function failuresOfIds(run: Recorded): IdVerdicts {
       judged.add(loss.submission.id);
       const losses = isUnseen ? {} : judgeLosses(run, { ...end, missing: [loss] }, 1);
       const isCertain = (losses.violations ?? []).length > 0;
-      if (isCertain || !verdicts.has(loss.submission.id)) verdicts.set(loss.submission.id, verdictOfLoss(loss, losses));
+      const kind = kindOf(effects, loss.source === "client", loss.route?.name);
+      if (isCertain || !verdicts.has(loss.submission.id)) verdicts.set(loss.submission.id, verdictOfLoss(kind, losses));
     }
   }
   return verdicts;
@@ -424,7 +452,7 @@ function check(run: Recorded): CheckerResult {
   let unknown = [unseen ?? whyUnjudged(effects), findings.doubt].filter((reason) => reason !== null);
 
   const awaited = decisiveWaitOf(othersOf(run));
-  if (unseen === null && promise.delivery !== "at-most-once") {
+  if (unseen === null && !promisesOnly(effects, "at-most-once")) {
     const losses = judgeLosses(run, endOfWait(run, effects, awaited), accepted);
     violations.push(...(losses.violations ?? []));
     unknown.push(...(losses.unknown ?? []));
@@ -455,13 +483,12 @@ function check(run: Recorded): CheckerResult {
     reordered: findings.count("reordered effect"),
     ...(outageMs !== null && { longest_outage_ms: outageMs }),
   };
-  const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
   const excusedCount = excusedWithoutEffect(effects).length;
   const excuse = excusedCount === 0 ? "" : ` Minos refused an id for good, which excuses ${excusedCount}.`;
   const matrix = matrixIn(othersOf(run));
   const ofOutage = outageMs === null ? null : describeOutage(outageMs);
   const reach = matrix === undefined ? ofOutage : describeMatrix(matrix);
-  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length - excusedCount} had an effect.${excuse}${reach === null ? "" : ` ${reach}`}`;
+  const message = `The promise was ${describePromise(promise)}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length - excusedCount} had an effect.${excuse}${reach === null ? "" : ` ${reach}`}`;
   const warnings = [
     ...warningsOfCalls(effects),
     ...warningsOfEarlierWork(othersOf(run)),

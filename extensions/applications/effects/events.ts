@@ -20,17 +20,24 @@ import {
 export const deliveries = ["exactly-once", "at-least-once", "at-most-once"] as const;
 export type Delivery = (typeof deliveries)[number];
 
+export type RoutePromise = { readonly route: string; readonly delivery: Delivery };
+
 /** What an application promises. A run records it before its load, so that the stored history can be judged again. */
 export type EffectsPromise = {
+  /** Covers the client's listings, and each route without a promise of its own. */
   readonly delivery: Delivery;
   /** Whether the effects of one key must come in the order of their submits. */
   readonly ordered: boolean;
   /** Set if only one job of a key may run at a time. */
   readonly exclusive?: boolean | undefined;
-  /** Whether the effects are the calls to the outside service, or the entries that the client's function `effects` lists. */
-  readonly source: "service" | "client";
+  /** Whether the effects are the calls to the outside service, the entries that the client's function `effects` lists, or both. */
+  readonly source: "service" | "client" | "both";
   /** The routes on which each id must have an effect, if the user has stated them. */
   readonly routes?: readonly string[] | undefined;
+  /** The routes with a promise of their own. Each id must have an effect on these too, unless that is at most once. */
+  readonly route_promises?: readonly RoutePromise[] | undefined;
+  /** Set if the client delivers webhooks (../webhooks/). */
+  readonly has_webhooks?: boolean | undefined;
 };
 
 /**
@@ -167,8 +174,10 @@ export const effectsPromised = defineEvent<EffectsPromise>({
     delivery: oneOf(deliveries),
     ordered: isBoolean,
     exclusive: optional(isBoolean),
-    source: oneOf(["service", "client"]),
+    source: oneOf(["service", "client", "both"]),
     routes: optional(listOf(isString)),
+    route_promises: optional(listOf(object<RoutePromise>({ route: isString, delivery: oneOf(deliveries) }))),
+    has_webhooks: optional(isBoolean),
   }),
 });
 

@@ -13,7 +13,9 @@ import {
 } from "../../../checker/index.js";
 import { hitLanded } from "../cells/events.js";
 import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
-import { routeOf } from "./routes.js";
+import { describeWebhook } from "../webhooks/evidence.js";
+import { deliveryOf } from "./promise.js";
+import { hasSucceeded, routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
 import {
   firstPossibleSubmit,
@@ -112,7 +114,8 @@ function siteOfDuplicate(
   second?: TimedCall,
 ): string | null {
   const reliesOnKeys =
-    effects.promise.delivery === "exactly-once" && !effects.calls.some(({ result }) => result === "lookup");
+    deliveryOf(effects.promise, second?.route) === "exactly-once" &&
+    !effects.calls.some(({ result }) => result === "lookup");
   // The application may have taken a second submit for new work, which no key of a call can prevent.
   if (!reliesOnKeys || submits.length > 1 || first === undefined || second === undefined) return null;
 
@@ -173,6 +176,7 @@ const hintOnConflict =
   "Minos answered a repeat with 409, because a call with its key was still open. If your provider never does that, give the route conflicts: false.";
 const hintOnOptionalRoute = "If the promise does not cover that route, give it effect: false in the option routes.";
 
+/** Words the violations of one source of effects (promise.ts). */
 export class Explainer {
   readonly #insertsById: ReadonlyMap<string, RepeatedInsert>;
 
@@ -208,7 +212,7 @@ export class Explainer {
         first.call !== undefined && second.call !== undefined
           ? `The outside service carried it out ${times}: for ${describeCall(first.call)}, and again for ${describeCall(second.call)}.${further}`
           : `${this.#listed(listing, at)} had it ${times}.${this.#disturbance(submission)}`;
-      return `${describeSubmits(submission, at)} ${evidence}`;
+      return `${describeSubmits(submission, at)} ${evidence}${this.#webhook(submission)}`;
     };
 
     const ofCalls = first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : [];
@@ -333,6 +337,7 @@ export class Explainer {
     const { name, wait, hints: hintsOnWait } = describeWait(awaited?.detail);
     const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
+    const isBesideCalls = listing !== null && callsOf(this.effects, submission).some(hasSucceeded);
     const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended ${site}.`;
     const wasHit = hitLanded.in(this.events).some(({ detail }) => String(detail.id) === submission.id);
     const tries = overtaking === null && !wasHit ? triesAheadOf(this.effects, missing.accepted) : [];
@@ -344,7 +349,7 @@ export class Explainer {
     };
     const message = (at: At): string =>
       lateNs === undefined
-        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${ending}${overtaken}${describeTries(tries)}${wait}`
+        ? `${describeSubmits(submission, at)} It never had ${isBesideCalls ? "its listed effect" : "an effect"}${where}. ${evidenceOf(at)}${this.#webhook(submission)}${ending}${overtaken}${describeTries(tries)}${wait}`
         : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs, tries, this.#startedBetween(awaited?.time ?? 0, lateNs))}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
@@ -371,6 +376,10 @@ export class Explainer {
   #disturbance(submission: Submission): string {
     const call = callsOf(this.effects, submission).findLast(({ trouble }) => trouble !== undefined);
     return call === undefined ? "" : ` It was named by ${describeCall(call)}.`;
+  }
+
+  #webhook({ id }: Submission): string {
+    return describeWebhook(this.effects.webhooks.get(id) ?? []);
   }
 
   #listed(listing: Operation | null, at: At): string {

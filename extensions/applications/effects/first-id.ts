@@ -8,6 +8,7 @@
 import { formatDuration, plural } from "../../../common/index.js";
 import { nodeEvents, runnerEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import { groupBy, unknownReason, type UnknownReason } from "../../../checker/index.js";
+import { deliveryOf, judgesCalls } from "./promise.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";
 import { effectsAwaited } from "./events.js";
@@ -73,9 +74,9 @@ export function whyRestless(effects: Effects, endNs: TimeNs): UnknownReason | nu
   const [first] = series;
   if (first === undefined) return null;
 
-  const { delivery, source } = effects.promise;
-  const looksDuplicated = (calls: readonly TimedCall[]): boolean =>
-    source === "service" && delivery !== "at-least-once" && calls[1]?.result === "carried-out";
+  const { promise } = effects;
+  const looksDuplicated = ([, second]: readonly TimedCall[]): boolean =>
+    judgesCalls(promise) && second?.result === "carried-out" && deliveryOf(promise, second.route) !== "at-least-once";
   const goesOn = (calls: readonly TimedCall[]): boolean => restNsOf(calls, 0.5e9) > endNs;
 
   // Several workers that each send an id once are a bug, and no retries.

@@ -4,6 +4,7 @@ import { groupBy, canonical, unknownReason, withCommonestError, type UnknownReas
 import { plural } from "../../../common/index.js";
 import type { Operation, TimeNs } from "../../../history/index.js";
 import { whyTurnedAway } from "./calls.js";
+import { judgesCalls } from "./promise.js";
 import { hasSucceeded } from "./routes.js";
 import type { Effects } from "./submissions.js";
 
@@ -38,7 +39,7 @@ export function whyCallerFails({ promise, calls }: Effects): UnknownReason | nul
   const failing = [...groupBy(attempts, ({ caller }) => caller).values()].find(
     (ofCaller) => ofCaller.length >= minAttempts && !ofCaller.some(hasSucceeded),
   );
-  return promise.source === "service" ? whyTurnedAway(failing ?? []) : null;
+  return judgesCalls(promise) ? whyTurnedAway(failing ?? []) : null;
 }
 
 /** A standby may rightly refuse all submits, so such a node is only named. */

@@ -4,11 +4,12 @@
 // to another provider, so not every id needs every route. An id owes a route for one of three reasons:
 //
 //   stated      The user has listed the route with `effect: true`. Only such routes are owed then.
+//               A route with a promise of its own is stated too, and leaves the other routes as they are.
 //   attempted   A fault has refused its call on the route, and no call on another route has taken that one's place.
 //   usual       Each id of the warm-up took the route. That is only a habit, so its absence is only suspicious.
 import { getOrCreate } from "../../../checker/index.js";
 import type { Effects, Submission, TimedCall } from "./submissions.js";
-import type { ServiceCall } from "./events.js";
+import type { EffectsPromise, ServiceCall } from "./events.js";
 
 export interface OwedRoute {
   readonly name: string;
@@ -26,8 +27,16 @@ const minHealthyIds = 5;
 const carriedOutRoutesOf = (calls: readonly TimedCall[]): readonly string[] =>
   calls.filter(({ result }) => result === "carried-out").map(routeOf);
 
-/** Returns the function that names the first route which an id owes. */
-export function owedRoutes(effects: Effects): (submission: Submission) => OwedRoute | undefined {
+/** The routes that the user requires of each id. */
+export function statedRoutesOf({ routes = [], route_promises: promises = [] }: EffectsPromise): readonly string[] {
+  return [...routes, ...promises.flatMap(({ route, delivery }) => (delivery === "at-most-once" ? [] : route))];
+}
+
+/** Returns the function that names the first route which an id owes. Only the routes for which `isOwed` holds count. */
+export function owedRoutes(
+  effects: Effects,
+  isOwed: (route: string) => boolean,
+): (submission: Submission) => OwedRoute | undefined {
   const { promise, submissions, warmUp } = effects;
   const callsById = new Map<string, TimedCall[]>();
   for (const call of effects.calls) for (const id of call.ids) getOrCreate(callsById, String(id), () => []).push(call);
@@ -40,15 +49,17 @@ export function owedRoutes(effects: Effects): (submission: Submission) => OwedRo
     .filter((routes) => routes.length > 0);
   const usual = (healthy[0] ?? []).filter((route) => healthy.every((routes) => routes.includes(route)));
   const healthyRoutes = new Set(healthy.flat());
+  const statedRoutes = statedRoutesOf(promise);
 
   return ({ id }) => {
     const calls = callsById.get(id) ?? [];
     const done = carriedOutRoutesOf(calls);
     const firstLacking = (names: readonly string[], because: OwedRoute["because"]): OwedRoute | undefined => {
-      const name = names.find((route) => !done.includes(route));
+      const name = names.find((route) => !done.includes(route) && isOwed(route));
       return name === undefined ? undefined : { name, because };
     };
-    if (promise.routes !== undefined) return firstLacking(promise.routes, "stated");
+    const stated = firstLacking(statedRoutes, "stated");
+    if (stated !== undefined || promise.routes !== undefined) return stated;
 
     // A route that healthy ids take beside a usual one is another step, and so is one that was done before the failure.
     const firstTryNsOf = (failed: TimedCall): number =>

@@ -1,7 +1,7 @@
 // Gathers what a history says about each submitted id and its effects. `checker.ts` judges that, and a run uses it to
 // decide whether it must wait for more effects.
 //
-// The effects come from one of two sources. The outside service gives one sequence for the whole run: the calls that it
+// The effects come from two sources, of which a run may have both. The outside service gives one sequence for the whole run: the calls that it
 // has carried out. A client that lists the effects gives one sequence with each answer. Such a listing may be stale, so
 // each is judged by itself, and only the last ones must be complete.
 import {
@@ -15,9 +15,11 @@ import {
 import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
 import { hitLanded, isOfCellsFault } from "../cells/events.js";
 import { occurrencesOf } from "./occurrences.js";
+import { deliveryOf, effectsFrom, judgesCalls, judgesListings, promisesOnly, routesOf } from "./promise.js";
 import { excusedIds } from "./refused-for-good.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
 import { requestBroken, type BrokenRequest } from "../requests/events.js";
+import { webhooksIn, type Webhooks } from "../webhooks/evidence.js";
 import { effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";
 
 /** All submits of one id. */
@@ -94,6 +96,7 @@ export interface Effects {
   readonly sequences: readonly EffectSequence[];
   /** All calls to the outside service, also those without an effect. */
   readonly calls: readonly TimedCall[];
+  readonly webhooks: Webhooks;
   /** The requests between services that faults have broken. */
   readonly brokenRequests: readonly DeclaredEvent<BrokenRequest>[];
   /** The listings that got no answer. */
@@ -127,12 +130,16 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
   }
 
   const firstFaultNs = others.find(isDisturbance)?.time ?? Infinity;
-  const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions, firstFaultNs)];
+  const sequences = [
+    ...(judgesListings(promise) ? listings : []),
+    ...(judgesCalls(promise) ? [sequenceOfCalls(calls, submissions, firstFaultNs)] : []),
+  ];
   return {
     promise,
     submissions,
     sequences,
     calls,
+    webhooks: webhooksIn(others),
     brokenRequests: requestBroken.in(others),
     failedListings,
     firstFaultNs,
@@ -173,46 +180,73 @@ function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions, 
 export interface MissingEffect {
   readonly submission: Submission;
   readonly accepted: Operation;
+  /** Where the effect is missing. */
+  readonly source: "service" | "client";
   /** A last listing that began after the id was accepted, and lacks it. Null if there is no such listing. */
   readonly listing: Operation | null;
   /** Set if the id has had effects on other routes, and lacks one on this. */
   readonly route?: OwedRoute;
 }
 
-/**
- * The accepted ids that still owe an effect. If the client lists the effects, an id must be in the last listing of its key
- * through each node, among the listings for which `isLate` holds.
- */
-export function missingEffects(effects: Effects, isLate: (listing: Operation) => boolean): readonly MissingEffect[] {
-  const lastByKey = new Map<string | null, Map<string | null, EffectSequence>>();
-  for (const sequence of effects.sequences) {
+type Lack = Omit<MissingEffect, "submission" | "accepted">;
+type FindLack = (submission: Submission, accepted: Operation) => Lack | undefined;
+
+const idsOf = ({ occurrences }: EffectSequence): ReadonlySet<string> => new Set(occurrences.map(({ id }) => id));
+
+function lackOfCalls(effects: Effects, isOwed: (route: string) => boolean): FindLack {
+  const doneIds = new Set(effects.sequences.flatMap((sequence) => [...idsOf(sequence)]));
+  const owedRouteOf = owedRoutes(effects, isOwed);
+  const routes = routesOf(effects);
+  const owesSomeCall = routes.length === 0 || routes.some(isOwed);
+
+  return (submission) => {
+    if (!doneIds.has(submission.id)) return owesSomeCall ? { source: "service", listing: null } : undefined;
+    const route = owedRouteOf(submission);
+    return route && { source: "service", listing: null, route };
+  };
+}
+
+/** An id must be in the last listing of its key through each node, among the listings for which `isLate` holds. */
+function lackOfListings({ sequences }: Effects, isLate: (listing: Operation) => boolean): FindLack {
+  const lastByKey = new Map<string, Map<string | null, EffectSequence>>();
+  for (const sequence of sequences) {
     const { listing } = sequence;
-    if (listing !== null && !isLate(listing)) continue;
-    const key = listing === null ? null : canonical(listing.key);
-    getOrCreate(lastByKey, key, () => new Map()).set(listing?.node ?? null, sequence);
+    if (listing !== null && isLate(listing))
+      getOrCreate(lastByKey, canonical(listing.key), () => new Map()).set(listing.node, sequence);
   }
 
   const idsBySequence = new Map<EffectSequence, ReadonlySet<string>>();
-  const idsOf = (sequence: EffectSequence) =>
-    getOrCreate(idsBySequence, sequence, () => new Set(sequence.occurrences.map(({ id }) => id)));
-
-  const owedRouteOf = effects.promise.source === "service" ? owedRoutes(effects) : () => undefined;
-  const isExcused = excusedIds(effects);
-  const missing: MissingEffect[] = [];
-  for (const submission of effects.submissions.all) {
-    const { id, key, accepted } = submission;
-    if (accepted === null || isExcused(submission)) continue;
-
-    const last = [...((lastByKey.get(null) ?? lastByKey.get(key))?.values() ?? [])];
-    const lacking = last.filter((sequence) => !idsOf(sequence).has(id));
-    if (last.length > 0 && lacking.length === 0) {
-      const route = owedRouteOf(submission);
-      if (route !== undefined) missing.push({ submission, accepted, listing: null, route });
-      continue;
-    }
+  return ({ id, key }, accepted) => {
+    const last = [...(lastByKey.get(key)?.values() ?? [])];
+    const lacking = last.filter((sequence) => !getOrCreate(idsBySequence, sequence, () => idsOf(sequence)).has(id));
+    if (last.length > 0 && lacking.length === 0) return undefined;
 
     const later = lacking.find(({ listing }) => listing !== null && listing.callNs > (accepted.returnNs ?? Infinity));
-    missing.push({ submission, accepted, listing: later?.listing ?? null });
-  }
-  return missing;
+    return { source: "client", listing: later?.listing ?? null };
+  };
+}
+
+/**
+ * The accepted ids that still owe an effect, each with the first that it lacks. A kind of effect that may be dropped is left out, unless
+ * all kinds may. The missing ids then show whether the application works at all. `isLate` chooses the listings that count.
+ */
+export function missingEffects(effects: Effects, isLate: (listing: Operation) => boolean): readonly MissingEffect[] {
+  const { promise } = effects;
+  const mayDropAll = promisesOnly(effects, "at-most-once");
+  const isOwed = (route?: string): boolean => mayDropAll || deliveryOf(promise, route) !== "at-most-once";
+  const finders = [
+    ...(judgesCalls(promise) ? [lackOfCalls(effectsFrom(effects, "service"), isOwed)] : []),
+    ...(judgesListings(promise) && isOwed() ? [lackOfListings(effects, isLate)] : []),
+  ];
+  const isExcused = excusedIds(effects);
+
+  return effects.submissions.all.flatMap((submission) => {
+    const { accepted } = submission;
+    if (accepted === null || isExcused(submission)) return [];
+
+    const lacks = finders.flatMap((find) => find(submission, accepted) ?? []);
+    // A route that the id has never tried is more likely to come after the listed effect than before it.
+    const lack = lacks.find(({ route }) => route === undefined || route.because === "attempted") ?? lacks[0];
+    return lack === undefined ? [] : { submission, accepted, ...lack };
+  });
 }

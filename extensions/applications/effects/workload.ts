@@ -2,10 +2,10 @@
 // webhooks and change streams. Clients submit unique ids, and extensions/applications/effects/ judges what became of them.
 //
 // The effects are the calls that arrive at the outside service (extensions/applications/outside-service/). If the client has the function
-// `effects`, they are the ids that it lists instead.
+// `effects`, they are the ids that it lists, instead of the calls or beside them.
 import { anyAnswer } from "../../../checker/index.js";
 import { effectsModel } from "./checker.js";
-import { problemOfRoutes, type RouteRules } from "../outside-service/routes.js";
+import { problemOfRoutes, promisesOfRoutes, type RouteRules } from "../outside-service/routes.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { ProviderSettings } from "../outside-service/ledger.js";
 import { createRandom, type Random } from "../../../common/index.js";
@@ -29,6 +29,7 @@ import {
   type TaskSource,
   type WorkloadOptions,
 } from "../../../workloads/index.js";
+import { webhookFunction } from "../webhooks/events.js";
 import { effectsIn } from "./submissions.js";
 import { deliveries, type Delivery, type EffectsPromise } from "./events.js";
 
@@ -47,7 +48,8 @@ const keysOption: OptionDeclaration = {
 const routesOption: OptionDeclaration = {
   name: "routes",
   default: {},
-  meaning: "the answers of the outside service, and which of its [routes](applications.md#routes) have effects",
+  meaning:
+    "the answers of the outside service, and which of its [routes](applications.md#routes) have effects, promises of their own, or webhooks",
   problem: problemOfRoutes,
 };
 
@@ -84,16 +86,29 @@ const idBlocks = { count: 300, size: 1_000_000 };
 const isListing = ({ functions = [] }: Pick<WorkloadOptions, "functions">): boolean => functions.includes("effects");
 const listingOf = (key: JsonValue): ClientRequest => ({ function: "effects", key, input: null });
 
+/** Beside a listing, the calls count only if the test says something about them. `routes` is the option, which may not be checked yet. */
+export function sourceOfEffects(functions: readonly string[], routes: unknown = {}): EffectsPromise["source"] {
+  if (!isListing({ functions })) return "service";
+
+  const statesPromise = problemOfRoutes(routes) === null && promisesOfRoutes(routes as RouteRules).length > 0;
+  return statesPromise || functions.includes(webhookFunction) ? "both" : "client";
+}
+
 /** What the workload's options promise, and how the outside service is to behave. */
 export function effectsSettingsOf(options: Pick<WorkloadOptions, "own" | "functions">) {
   const routes = valueOf(table, options.own, "routes") as RouteRules;
   const owedRoutes = Object.keys(routes).filter((pattern) => routes[pattern]?.effect === true);
+  const { functions = [] } = options;
+  const source = sourceOfEffects(functions, routes);
+  const routePromises = promisesOfRoutes(routes);
   const promise: EffectsPromise = {
     delivery: valueOf(table, options.own, "promise") as Delivery,
     ordered: valueOf(table, options.own, "ordered") === true,
     ...(valueOf(table, options.own, "exclusive") === true && { exclusive: true }),
-    source: isListing(options) ? "client" : "service",
-    ...(owedRoutes.length > 0 && !isListing(options) && { routes: owedRoutes }),
+    source,
+    ...(owedRoutes.length > 0 && source !== "client" && { routes: owedRoutes }),
+    ...(routePromises.length > 0 && { route_promises: routePromises }),
+    ...(functions.includes(webhookFunction) && { has_webhooks: true }),
   };
 
   const keys = valueOf(table, options.own, "idempotency_keys") as boolean | string | string[];
@@ -224,7 +239,7 @@ function effectTimesIn(events: readonly HistoryEvent[]): readonly TimeNs[] {
   const timesNs = new Map<string, TimeNs>();
   for (const { occurrences, listing } of effectsIn(operationsOf(events), events).sequences) {
     for (const { id, call } of occurrences)
-      if (!timesNs.has(id)) timesNs.set(id, call?.timeNs ?? listing?.returnNs ?? 0);
+      timesNs.set(id, Math.min(timesNs.get(id) ?? Infinity, call?.timeNs ?? listing?.returnNs ?? 0));
   }
   return [...timesNs.values()];
 }

@@ -58,6 +58,9 @@ export class Desk {
   readonly openCalls = new OpenCalls();
   /** Gets each call when its result is decided. */
   onCall: (call: ServiceCall) => void = () => undefined;
+  /** Gets each call that has had an effect for these ids, after `onCall`. The answer waits until this has resolved. */
+  onCarriedOut: (read: ReadCall, ids: readonly number[], answer: ServiceAnswer) => Promise<void> | void = () =>
+    undefined;
   /** Gets each held call whose caller has given up. */
   onAbandoned: (call: Pick<ServiceCall, "caller" | "ids">) => void = () => undefined;
   /** Gets each call before any fault does, and may disturb it. */
@@ -125,7 +128,7 @@ export class Desk {
     if (refusal !== undefined) return this.#refuse(read, refusal.trouble);
 
     const [fault] = this.#faults;
-    if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
+    if (fault === undefined || !this.#hits(fault, read)) return this.#accept(read);
 
     fault.disturbedCount += 1;
     if (fault.trouble !== "hold") return this.#fail(read, fault.trouble);
@@ -133,6 +136,18 @@ export class Desk {
     // A real service may be slow before or after it does its work, so the held calls take turns at both.
     this.#heldCount += 1;
     return this.#hold(read, new Promise<void>((resolve) => fault.releases.push(resolve)), this.#heldCount % 2 === 1);
+  }
+
+  async #accept(read: ReadCall, trouble?: ServiceTrouble): Promise<ServiceAnswer> {
+    const decision = await this.ledger.accept(read);
+    const answer = this.#record(decision, trouble);
+    await this.#announce(read, decision);
+    return answer;
+  }
+
+  async #announce(read: ReadCall, { call, answer }: Decision): Promise<void> {
+    const ids = call.ids.filter((id) => call.repeated_ids?.includes(id) !== true);
+    if (call.result === "carried-out") await this.onCarriedOut(read, ids, answer);
   }
 
   async #disturbOnce(read: ReadCall, { trouble, until, isUnanswered }: SingleTrouble): Promise<ServiceAnswer | null> {
@@ -147,16 +162,16 @@ export class Desk {
     const { request } = read;
     if (isRefusal(trouble)) return this.#refuse(read, trouble);
 
-    const { call } = await this.ledger.accept(read);
+    const decision = await this.ledger.accept(read);
+    const { call } = decision;
     // In SMTP, an error promises that the mail was not accepted. A server that fails after its work can only fall silent.
-    if (trouble === "fail-after" && request.method !== mailMethod) {
-      const error = errorAnswer(request, trouble);
-      if (call.result === "carried-out") this.ledger.noteError(read, error);
-      return this.#record({ call, answer: error }, trouble);
-    }
+    const error = trouble === "fail-after" && request.method !== mailMethod ? errorAnswer(request, trouble) : null;
+    if (error !== null && call.result === "carried-out") this.ledger.noteError(read, error);
 
-    this.onCall({ ...call, trouble: "lose-answer" });
-    return null;
+    if (error === null) this.onCall({ ...call, trouble: "lose-answer" });
+    else this.#record({ call, answer: error }, trouble);
+    await this.#announce(read, decision);
+    return error;
   }
 
   #refuse({ request, route, record }: ReadCall, trouble: keyof typeof errorsOfRefusals): ServiceAnswer {
@@ -206,7 +221,7 @@ export class Desk {
     isCarriedOutEarly: boolean,
   ): Promise<ServiceAnswer> {
     this.#held.set(read.request, read);
-    const decide = async (): Promise<ServiceAnswer> => this.#record(await this.ledger.accept(read), "hold");
+    const decide = (): Promise<ServiceAnswer> => this.#accept(read, "hold");
     const earlyAnswer = isCarriedOutEarly ? decide() : null;
 
     await released;

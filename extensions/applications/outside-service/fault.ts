@@ -30,7 +30,7 @@ const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; re
   },
 };
 
-const confirmBy = (observe: () => Observation): Confirmation => ({ probes: () => ({}), evaluate: observe });
+export const confirmBy = (observe: () => Observation): Confirmation => ({ probes: () => ({}), evaluate: observe });
 
 function disturbCalls(trouble: ServiceTrouble): Action {
   const isForGood = trouble === "refuse-id-for-good";

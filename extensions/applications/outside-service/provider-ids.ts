@@ -7,7 +7,14 @@
 // once it has come with another id too, as the id of a customer or the fixed answer of a stub does.
 import type { Place } from "../effects/events.js";
 import { idsAt } from "./places.js";
-import { fieldsOfBody, textOf, type Field, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import {
+  fieldsOfBody,
+  headerOf,
+  textOfAnswer,
+  type Field,
+  type ServiceAnswer,
+  type ServiceRequest,
+} from "./request.js";
 import { isVariable, pathOf } from "./routes.js";
 
 /** Beyond these numbers of words, a call that names one belongs to no id, and the verdict says so. */
@@ -27,14 +34,9 @@ function wordsIn(fields: readonly Field[]): ReadonlySet<string> {
 const wordsOfCall = (request: ServiceRequest, fields: readonly Field[]): ReadonlySet<string> =>
   wordsIn([{ name: "path", value: pathOf(request) }, ...fields]);
 
-function wordsOfAnswer({ headers = {}, body }: ServiceAnswer): ReadonlySet<string> {
-  const headerOf = (name: string): string | undefined =>
-    Object.entries(headers)
-      .find(([spelling]) => spelling.toLowerCase() === name)?.[1]
-      ?.toString();
-
-  const text = textOf(Buffer.from(body), headerOf("content-encoding"));
-  return wordsIn([{ name: "location", value: headerOf("location") ?? "" }, ...fieldsOfBody({ headers, body: text })]);
+function wordsOfAnswer(answer: ServiceAnswer): ReadonlySet<string> {
+  const fields = fieldsOfBody({ headers: answer.headers ?? {}, body: textOfAnswer(answer) });
+  return wordsIn([{ name: "location", value: headerOf(answer, "location") ?? "" }, ...fields]);
 }
 
 export class ProviderIds {

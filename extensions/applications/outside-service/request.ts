@@ -67,6 +67,15 @@ export function textOf(bytes: Buffer, encoding = "identity"): string | null {
   }
 }
 
+/** A mock may spell its headers as it likes, and `name` is in lower case. */
+export const headerOf = ({ headers = {} }: ServiceAnswer, name: string): string | undefined =>
+  Object.entries(headers)
+    .find(([spelling]) => spelling.toLowerCase() === name)?.[1]
+    ?.toString();
+
+export const textOfAnswer = (answer: ServiceAnswer): string | null =>
+  textOf(Buffer.from(answer.body), headerOf(answer, "content-encoding"));
+
 /**
  * Ten digits that stand by themselves. Digits next to a letter may be a part of a hash, and digits after a decimal
  * point are a fraction, unless a name such as `k0` stands before the point. An escape, such as `%22` in a form or `\n` in

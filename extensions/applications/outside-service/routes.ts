@@ -11,7 +11,7 @@ import * as v from "valibot";
 import { isOfAws } from "./idempotency-keys.js";
 import { idsOf, type Field, type ServiceRequest } from "./request.js";
 import type { ShortNumbers } from "./short-numbers.js";
-import { isIdempotentMethod } from "../effects/events.js";
+import { deliveries, isIdempotentMethod } from "../effects/events.js";
 
 const headerName = v.pipe(v.string(), v.regex(/^[\w-]+$/, "expected the name of a header"));
 const headerValue = v.pipe(v.string(), v.regex(/^[ -~]*$/, "expected one line of ASCII"));
@@ -20,13 +20,21 @@ const ruleFields = {
   status: v.optional(v.pipe(v.number(), v.integer(), v.minValue(200), v.maxValue(599))),
   headers: v.optional(v.record(headerName, headerValue)),
   effect: v.optional(v.boolean()),
+  promise: v.optional(v.picklist(deliveries, `expected one of ${deliveries.join(", ")}`)),
+  webhook: v.optional(v.boolean()),
   same_body: v.optional(v.boolean()),
   idempotent: v.optional(v.boolean()),
   stores_errors: v.optional(v.boolean()),
   conflicts: v.optional(v.boolean()),
   ignore_ids_in: v.optional(v.array(v.string(), "expected a list of fields")),
 };
-const ruleSchema = v.strictObject(ruleFields, `expected only the fields ${Object.keys(ruleFields).join(", ")}`);
+const ruleSchema = v.pipe(
+  v.strictObject(ruleFields, `expected only the fields ${Object.keys(ruleFields).join(", ")}`),
+  v.check(
+    ({ effect, promise, webhook }) => effect !== false || (promise === undefined && webhook !== true),
+    "a route without effects can have neither a promise nor a webhook",
+  ),
+);
 const patternSchema = v.pipe(
   v.string(),
   v.regex(/^(?:\*|[A-Z]+)(?: \S+)*$/, 'expected a route, such as "POST /charges"'),
@@ -46,6 +54,10 @@ export function problemOfRoutes(value: unknown): string | null {
   const place = v.getDotPath(issue);
   return `is wrong${place === null ? "" : ` at ${place}`}: ${issue.message} (docs/applications.md#the-outside-service)`;
 }
+
+/** The routes that have a promise of their own. */
+export const promisesOfRoutes = (rules: RouteRules) =>
+  Object.entries(rules).flatMap(([route, { promise }]) => (promise === undefined ? [] : { route, delivery: promise }));
 
 export interface Route {
   readonly name: string;
@@ -124,7 +136,7 @@ export function routeOf(
 
   const matching = Object.entries(rules).filter(([pattern]) => matches(pattern, request, fields, ownName));
   const rule: RouteRule = Object.fromEntries(matching.toReversed().flatMap(([, stated]) => Object.entries(stated)));
-  const [name = ownName] = matching.find(([, { effect }]) => effect === true) ?? [];
-  const hasEffects = rule.effect ?? !isLookup(request, fields, operations);
+  const [name = ownName] = matching.find(([, { effect, promise }]) => effect === true || promise !== undefined) ?? [];
+  const hasEffects = rule.effect ?? (rule.promise !== undefined || !isLookup(request, fields, operations));
   return { name, rule, hasEffects, isIdempotent: rule.idempotent ?? isIdempotentMethod(request.method) };
 }

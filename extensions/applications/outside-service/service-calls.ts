@@ -23,7 +23,7 @@ export function collectServiceCalls({ test, cluster, recording }: RunContext): O
   if (desk !== undefined && settings !== undefined) desk.ledger.settings = settings.provider;
 
   const earlierWork = new EarlierWork();
-  const judgesCalls = desk !== undefined && calling?.awaitsEffects === true && settings?.promise.source === "service";
+  const judgesCalls = desk !== undefined && calling?.awaitsEffects === true && settings?.promise.source !== "client";
   if (judgesCalls) desk.onCall = (call) => earlierWork.see(call);
 
   return {

@@ -13,6 +13,7 @@ import { pipeline } from "node:stream";
 import { messageOf } from "../../../common/index.js";
 import { ClusterError, requireBooted } from "../../../cluster/index.js";
 import type { Address, Cluster, HostedService, System } from "../../../cluster/index.js";
+import { sourceOfEffects } from "../effects/workload.js";
 import { Desk } from "./desk.js";
 import type { Entrance, Protocol } from "./entrance.js";
 import { httpServerOf } from "./http.js";
@@ -22,9 +23,9 @@ import { Handshakes } from "./tls/handshakes.js";
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
 
-/** Whether a system's effects or ticks can arrive only at the outside service, because its client lists none. */
-export const needsOutsideService = ({ functions }: Pick<System, "functions">): boolean =>
-  (functions.includes("submit") && !functions.includes("effects")) ||
+/** Whether some of a system's effects, or its ticks, arrive at the outside service. */
+export const needsOutsideService = ({ functions, defaults }: Pick<System, "functions" | "defaults">): boolean =>
+  (functions.includes("submit") && sourceOfEffects(functions, defaults?.workload_options?.["routes"]) !== "client") ||
   (functions.includes("scheduler") && !functions.includes("ticks"));
 
 /** The outside service of a cluster, if it has one. */

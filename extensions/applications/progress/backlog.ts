@@ -6,6 +6,8 @@ import { settledFunction } from "../../../cluster/index.js";
 import { type History, type TimeNs } from "../../../history/index.js";
 import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "../effects/events.js";
 import { isRefusedForGood } from "../effects/refused-for-good.js";
+import { judgesCalls, judgesListings, promisesOnly } from "../effects/promise.js";
+import { webhookBacklogOf, type WebhookBacklog } from "../webhooks/backlog.js";
 import { groupBy } from "../../../checker/index.js";
 
 export interface Backlog {
@@ -21,6 +23,7 @@ export interface Backlog {
   readonly awaitsRetry: boolean;
   /** For each submitted id, how many calls have named it, or how often one listing has had it at most. */
   readonly mentions: ReadonlyMap<string, number>;
+  readonly webhooks: WebhookBacklog;
 }
 
 /** When the last fault so far ended, or the last hit of a cell landed, or 0. */
@@ -62,6 +65,9 @@ function effectsSince(history: History, sinceNs: TimeNs): Effects {
   return effectsIn(history.where(isRelevant), history.others);
 }
 
+/** Whether the application may drop each kind of its effects. */
+export const mayDropIds = (history: History): boolean => promisesOnly(effectsIn([], history.others), "at-most-once");
+
 /** Whether some id has had all of its effects, and the calls for one of the first ids have ended `quietNs` ago. */
 export function isFirstIdAtRest(history: History, nowNs: TimeNs, quietNs: number): boolean {
   const effects = effectsSince(history, 0);
@@ -88,15 +94,18 @@ export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
   const timesOf = (ids: typeof missing): readonly TimeNs[] => ids.map(({ accepted }) => accepted.returnNs ?? 0);
   // An id that an earlier wait has given up is judged already.
   const givenUpNs = lastVainWaitNs(history);
+  const owed = (promisesOnly(effects, "at-most-once") ? newest : missing).filter(
+    ({ accepted }) => (accepted.returnNs ?? 0) >= givenUpNs,
+  );
+  const owingIds = owed.map(({ submission }) => submission.id);
   return {
     missingIds: new Set(missing.map(({ submission }) => Number(submission.id))),
     missingSinceNs: timesOf(missing),
     hasIdleKey: newest.some(({ submission: { key } }) => (lastDoneNs.get(key) ?? 0) <= calmNs),
-    owedSinceNs: timesOf(effects.promise.delivery === "at-most-once" ? newest : missing).filter(
-      (sinceNs) => sinceNs >= givenUpNs,
-    ),
-    awaitsRetry: effects.promise.delivery !== "at-least-once" && hasUnansweredCall(effects, history),
+    owedSinceNs: timesOf(owed),
+    awaitsRetry: !promisesOnly(effects, "at-least-once") && hasUnansweredCall(effects, history),
     mentions: mentionsOf(effects),
+    webhooks: webhookBacklogOf(effects.webhooks, owingIds, sinceNs),
   };
 }
 
@@ -139,7 +148,7 @@ function hasUnansweredCall({ calls: allCalls, promise, submissions }: Effects, h
       return false;
     if (lookups.some((lookup) => lookup.timeNs > timeNs && lookup.ids.includes(id))) return false;
     // The retry of a refused call is the first effect at the service, but may be the second one that the client lists.
-    if (trouble !== "hold") return !isRefusal(trouble) || promise.source === "client";
+    if (trouble !== "hold") return !isRefusal(trouble) || judgesListings(promise);
 
     const heldCount = calls.filter((call) => call.trouble === "hold" && call.ids.includes(id)).length;
     const abandonedNs = abandoned.filter(({ detail }) => detail.ids.includes(id)).map(({ time }) => time);
@@ -152,10 +161,11 @@ function hasUnansweredCall({ calls: allCalls, promise, submissions }: Effects, h
 }
 
 function mentionsOf({ promise, calls, sequences, submissions }: Effects): ReadonlyMap<string, number> {
-  const lists =
-    promise.source === "service"
-      ? [calls.flatMap(({ ids }) => ids.map(String))]
-      : sequences.map(({ occurrences }) => occurrences.map(({ id }) => id));
+  const listings = sequences.filter(({ listing }) => listing !== null);
+  const lists = [
+    ...(judgesCalls(promise) ? [calls.flatMap(({ ids }) => ids.map(String))] : []),
+    ...listings.map(({ occurrences }) => occurrences.map(({ id }) => id)),
+  ];
 
   const mentions = new Map<string, number>();
   for (const ids of lists) {

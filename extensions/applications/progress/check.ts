@@ -24,13 +24,12 @@ import {
   type Questions,
   type RunningWorkload,
 } from "../../../run/index.js";
-import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "./backlog.js";
+import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, mayDropIds, seemsNotToRetry } from "./backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
 import { awaitLateTicks } from "./late-ticks.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
 import type { Workload } from "../../../workloads/index.js";
 import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
-import { effectsPromised } from "../effects/events.js";
 import { ruleJudged } from "../rule/events.js";
 
 /** Whether the system under this workload goes on working after its answers. */
@@ -286,8 +285,7 @@ class ProgressWaits {
 
   async #untilEffects(signal: AbortSignal): Promise<void> {
     const { history, recording, system } = this.context;
-    const isAtMostOnce = effectsPromised.in(history.others)[0]?.detail.delivery === "at-most-once";
-    if (isAtMostOnce && !(await this.#untilWorking(signal))) return;
+    if (mayDropIds(history) && !(await this.#untilWorking(signal))) return;
 
     // The ids that the load submits meanwhile are not waited for, or the wait would never end.
     const beganNs = recording.nowNs();

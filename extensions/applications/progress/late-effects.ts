@@ -13,6 +13,9 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
+//
+// An application that waits for a webhook has no work, and is not to blame. So no bound runs until Minos has tried each
+// webhook, and each one that the application acknowledges begins the bound anew.
 import type { ProgressSubject } from "../../../checker/index.js";
 import { longestOutageMs } from "../effects/calls.js";
 import { formatDuration } from "../../../common/index.js";
@@ -20,9 +23,11 @@ import { longOutageMs, nodeEvents, runnerEvents, type Bound, type History } from
 import { awaitProgress, type Debt, type Progress, type Recording, type WaitClock } from "../../../run/index.js";
 import { hitLanded } from "../cells/events.js";
 import { refusalOfIdMs } from "../outside-service/refused-ids.js";
-import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
+import { backlogOf, calmSinceNs, isSettledSince, mayDropIds, seemsNotToRetry } from "./backlog.js";
 import { applicationSubject, workSubject } from "./stalls.js";
-import { effectsAwaited, effectsPromised, isOutage, type Delivery, type EffectsAwaited } from "../effects/events.js";
+import { effectsIn } from "../effects/submissions.js";
+import { promisesOnly } from "../effects/promise.js";
+import { effectsAwaited, effectsPromised, isOutage, type EffectsAwaited } from "../effects/events.js";
 
 export interface LateEffectsOptions {
   readonly history: History;
@@ -69,10 +74,9 @@ export const clockOfHistory = ({ recording, delay }: LateEffectsOptions): WaitCl
 
 /** Waits, and records how the wait has ended. Records nothing if the run has no effects, or if it is interrupted. */
 export async function awaitLateEffects(options: LateEffectsOptions): Promise<void> {
-  const promise = effectsPromised.in(options.history.others)[0]?.detail;
-  if (promise === undefined) return;
+  if (effectsPromised.in(options.history.others).length === 0) return;
 
-  await awaitProgress(backlogProgress(options, promise.delivery), clockOfHistory(options), options.interrupted);
+  await awaitProgress(backlogProgress(options), clockOfHistory(options), options.interrupted);
 }
 
 /** An application owes effects, or else the end of the work that its client reports. */
@@ -80,7 +84,7 @@ interface BacklogDebt extends Debt {
   readonly owes: "effects" | "work";
 }
 
-function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progress<BacklogDebt> {
+function backlogProgress(options: LateEffectsOptions): Progress<BacklogDebt> {
   const { history, recording, leaseMs = 0 } = options;
   const { nowMs } = clockOfHistory(options);
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
@@ -96,7 +100,7 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
   const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs, backOffMs);
   const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };
   const beganMs = nowMs();
-  const isAtMostOnce = delivery === "at-most-once";
+  const isAtMostOnce = mayDropIds(history);
 
   const recordEnd = (outcome: EffectsAwaited["outcome"], isRetryUnseen = false): void =>
     recording.record(effectsAwaited.of({ ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) }));
@@ -111,7 +115,8 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
 
   // If no lease is stated, a stated bound is all that says when the job of a killed worker may return.
   const lastExitNs = nodeEvents(history.others, "exited").at(-1)?.time ?? -Infinity;
-  const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && delivery !== "at-least-once";
+  const mayRepeatAll = promisesOnly(effectsIn([], history.others), "at-least-once");
+  const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && !mayRepeatAll;
   const jobsReturnByMs = Math.max(beganMs + retriedAfterMs, goesByBound ? lastExitNs / 1e6 + boundMs : 0);
 
   // The work that an earlier wait has given up may keep the client from ever saying that none is left.
@@ -135,18 +140,20 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
     const lookedMs = nowMs();
     await options.look();
 
-    const { owedSinceNs, awaitsRetry, mentions } = backlogOf(history, wait.began_ns);
-    const position = positions.next(owedSinceNs.length, mentions);
+    const { owedSinceNs, awaitsRetry, mentions, webhooks } = backlogOf(history, wait.began_ns);
+    const position = `${positions.next(owedSinceNs.length, mentions)} since ${webhooks.acknowledgedNs}`;
+    const sinceWebhookMs = lookedMs - webhooks.acknowledgedNs / 1e6;
     const answer = isSettledSince(history, wait.began_ns);
     const isSettled = answer === false && mayHaveStuckWork ? undefined : answer;
     settledSinceMs = isSettled === true ? Math.min(settledSinceMs, lookedMs) : Infinity;
-    const hasNoWork = lookedMs - settledSinceMs >= minWaitMs;
+    const hasNoWork = Math.min(lookedMs - settledSinceMs, sinceWebhookMs) >= minWaitMs && !webhooks.hasRefusals;
     lacksEffects = owedSinceNs.length >= (isAtMostOnce ? minIdsOfStop : 1);
     isRetryOpen = awaitsRetry && isSettled !== true && (options.isLast || !seemsNotToRetry(history));
 
     const mayRetry = isRetryOpen && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
-    const mayReturn = options.isLast && lookedMs < jobsReturnByMs;
+    const mayReturn = options.isLast && (lookedMs < jobsReturnByMs || sinceWebhookMs < minWaitMs);
     const isOpen = lacksEffects || isSettled === false || mayRetry || mayReturn;
+    if (webhooks.waitsForMinos) return [];
     if (hasNoWork || !isOpen) return "done";
 
     if (!isAnnounced && lookedMs - beganMs >= announceAfterMs) announce(isSettled !== undefined);

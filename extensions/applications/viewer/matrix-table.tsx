@@ -1,12 +1,16 @@
 // One table of the matrix. It is a single stop for the Tab key, and the arrow keys move from cell to cell.
 import { Fragment, type ComponentChildren } from "preact";
 import { Button, Prose } from "../../../reports/viewer/src/components.js";
-import { breakages, type Breakage } from "../cells/cell.js";
+import { breakages, isWebhook, type Breakage } from "../cells/cell.js";
 import type { CellOutcome } from "../cells/events.js";
 import type { MatrixRow, MatrixTable, ShownCell } from "../cells/page/content.js";
 import { abbreviated, titleOfLifeline } from "../way/way.js";
 
 const columnTitles: Readonly<Record<Breakage, string>> = {
+  "webhook-twice": "twice",
+  "webhook-early": "early",
+  "webhook-at-once": "at once",
+  "webhook-late": "late",
   "error-answer": "error",
   "other-error": "other error",
   "request-lost": "request lost",
@@ -60,7 +64,8 @@ function cellAfterKey(key: string, places: Places, chosen: number): number | und
   return targets.has(key) ? (targets.get(key) ?? chosen) : undefined;
 }
 
-function StepHeader({ step: { caller, server, kind, nth }, windows }: MatrixRow) {
+function StepHeader({ step, windows }: MatrixRow) {
+  const { caller, server, kind, nth } = step;
   return (
     <th scope="row" title={kind}>
       <span class="matrix-step">
@@ -73,7 +78,7 @@ function StepHeader({ step: { caller, server, kind, nth }, windows }: MatrixRow)
           ))}
         </span>
         <span class="matrix-link-of-step muted">
-          {caller} → {titleOfLifeline(server)}
+          {caller} {isWebhook(step) ? "←" : "→"} {titleOfLifeline(server)}
           {nth > 1 && `, no. ${nth}`}
         </span>
         <code>{abbreviated(kind, maxKindLength)}</code>

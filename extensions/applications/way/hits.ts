@@ -1,7 +1,7 @@
 // Marks the hits of a cell (../cells/cell.ts) in the way of their id. A relay records only that it has broken a request, whereas
 // the event of a hit says for which id, and how.
 import { redacted, type DeclaredEvent } from "../../../history/index.js";
-import { isKill, outsideServer, type Breakage } from "../cells/cell.js";
+import { isCall, isKill, isWebhook, type Breakage } from "../cells/cell.js";
 import type { LandedHit } from "../cells/events.js";
 import { inOrder } from "./steps.js";
 import { serviceLifeline, type Interference, type Step } from "./way.js";
@@ -26,13 +26,13 @@ const ofKills: Readonly<Partial<Record<Breakage, Interference>>> = {
 
 /** The file of a long run may lack the request, and the event alone then makes the arrow. */
 function stepOfHit({ time, detail: { node, step, how } }: TimedHit): Step {
-  const isCall = step.server === outsideServer;
   const kind = redacted(step.kind);
+  const ofCaller = isCall(step)
+    ? ({ type: "call", from: node, to: serviceLifeline } as const)
+    : ({ type: "request", from: node, to: step.server } as const);
   return {
-    type: isCall ? "call" : "request",
+    ...(isWebhook(step) ? { type: "webhook", from: serviceLifeline, to: node } : ofCaller),
     timeNs: time,
-    from: node,
-    to: isCall ? serviceLifeline : step.server,
     text: kind,
     kind,
     interference: { caption: `Minos broke it (${how})`, clause: "which Minos broke" },

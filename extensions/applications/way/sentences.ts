@@ -50,7 +50,7 @@ function quoted({ text, kind, to }: Step, maxLength = maxQuotedLengths.other): s
   return `\`${short.endsWith("…") ? short.replace(detailsOfStatement, " …") : short}\``;
 }
 
-const isSent = ({ type }: Step): boolean => type === "request" || type === "call";
+const isSent = ({ type }: Step): boolean => type === "request" || type === "call" || type === "webhook";
 /** Matches the requests that only frame a transaction, and so do not say what it was for. */
 const framing = /^(?:begin|start transaction|commit|rollback)\b[^;]*$/i;
 const isSubstantial = (step: Step): boolean => isSent(step) && !framing.test(step.kind);
@@ -173,6 +173,7 @@ const unreadableKind = /^(?:further )?(?:unknown|encrypted|unnamed) (?:request|m
 
 function actionOf(step: Step, maxLength?: number): string {
   if (step.type === "call") return `called ${quoted(step, maxLength)}`;
+  if (step.type === "webhook") return `delivered the ${quoted(step, maxQuotedLengths.broken)}`;
   if (step.kind === login) return `opened ${quoted(step)}`;
 
   const receiver = unreadableKind.test(step.kind) ? ` to ${step.to}` : "";
@@ -311,8 +312,8 @@ function wrongOf(account: Account): { clause: string; counted: string; ending?: 
   const { id } = account.submission;
   const effects = steps.filter(({ effect }) => effect !== undefined);
   const lacking = healthyRest.find(({ effect, kind }) => effect === 1 && !effects.some((own) => own.kind === kind));
-  const missing =
-    effects.length === 0 ? "an effect" : lacking ? `the effect of ${quoted(lacking)}` : "all of its effects";
+  const ofLacking = lacking && (lacking.type === "listing" ? "its listed effect" : `the effect of ${quoted(lacking)}`);
+  const missing = effects.length === 0 ? "an effect" : (ofLacking ?? "all of its effects");
 
   const [first] = effects;
   if (first !== undefined && !stepsUntilViolation(steps, scene).includes(first))
@@ -324,7 +325,8 @@ function wrongOf(account: Account): { clause: string; counted: string; ending?: 
 
   switch (scene.violation.class) {
     case "lost effect":
-      return effects.some(({ type }) => type === "listing")
+      return effects.some(({ type }) => type === "listing") &&
+        steps.findLast(({ type }) => type === "listing")?.hasFailed
         ? {
             clause: `The effect of the id ${id} was listed, and later missing`,
             counted: "were lost",
@@ -339,7 +341,9 @@ function wrongOf(account: Account): { clause: string; counted: string; ending?: 
       };
     case "duplicate effect": {
       const second = effects.find(isRepeatedEffect);
-      const alike = effects.filter(({ type, kind }) => type === "listing" || kind === second?.kind);
+      const alike = effects.filter(({ type, kind }) =>
+        second?.type === "call" ? kind === second.kind : type === "listing",
+      );
       const count = alike.at(-1)?.effect ?? 2;
       const times = count === 2 ? "twice" : `${count} times`;
       const clause =

@@ -10,6 +10,7 @@ import { momentOf, type RequestIndex } from "./requests.js";
 import { clientLifeline, serviceLifeline, type Interference, type Step } from "./way.js";
 import type { ServiceCall, ServiceTrouble } from "../effects/events.js";
 import type { TracedRequest } from "../requests/events.js";
+import { kindOfWebhook, type WebhookTrouble } from "../webhooks/events.js";
 
 const droppedAnswer: Interference = {
   caption: "It arrived, but Minos dropped the answer and the connection",
@@ -170,6 +171,32 @@ function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly 
   });
 }
 
+const troublesOfWebhooks: Readonly<Record<WebhookTrouble, Interference>> = {
+  twice: { caption: "Minos sent it again after it was acknowledged", clause: "which Minos then sent a second time" },
+  early: { caption: "Minos sent it before the answer to the call", clause: "before that call had its answer" },
+  "at-once": { caption: "Minos sent it twice at once", clause: "twice at the same time" },
+  late: { caption: "Minos sent it late", clause: "which Minos had held back" },
+};
+
+function webhookSteps({ webhooks }: Effects, { id }: Submission): readonly Step[] {
+  return (webhooks.get(id) ?? []).flatMap(({ route, trouble, deliveries }) => {
+    const kind = redacted(kindOfWebhook(route));
+    return deliveries
+      .toSorted((first, second) => first.began_ns - second.began_ns)
+      .map(({ began_ns: timeNs, node, error }, index): Step => ({
+        type: "webhook",
+        timeNs,
+        from: serviceLifeline,
+        to: node,
+        text: kind,
+        kind,
+        answer: error === undefined ? "acknowledged" : shortened(redacted(error)),
+        hasFailed: error !== undefined,
+        interference: index === 0 ? trouble && troublesOfWebhooks[trouble] : undefined,
+      }));
+  });
+}
+
 /** The listings that have shown the id more often than any before, and those among the operations of `proof`. */
 function listingSteps(effects: Effects, submission: Submission, proof: readonly number[]): readonly Step[] {
   const steps: Step[] = [];
@@ -223,7 +250,7 @@ export function withCutOffRequest(
   return arrows.map((arrow) => (arrow === step ? { ...step, interference: endOfConnection } : arrow));
 }
 
-/** The submits, requests, calls and listings of an id. `proof` has the operations of its violation. */
+/** The submits, requests, calls, webhooks and listings of an id. `proof` has the operations of its violation. */
 export function arrowsOf(submission: Submission, effects: Effects, index: RequestIndex, proof: readonly number[] = []) {
   const { id, submits } = submission;
   const { certain, inferred } = index.requestsOf(Number(id), submits);
@@ -233,6 +260,7 @@ export function arrowsOf(submission: Submission, effects: Effects, index: Reques
     ...submits.map((submit) => submitStep(submit, index)),
     ...requests.map((request) => requestStep(request, submits[0].callNs, inferred.has(request))),
     ...callSteps(effects, submission),
+    ...webhookSteps(effects, submission),
     ...listingSteps(effects, submission, proof),
   ]);
 }
@@ -267,7 +295,7 @@ const breaksRequests = ({ record }: FaultSpan): boolean =>
 
 /** Such a fault shows in the requests and calls that it has hit, and says nothing about an id that it has missed. */
 const hitsSingleRequests = (fault: FaultSpan): boolean =>
-  fault.record.kind === "outside-service" || fault.record.kind === "cells" || breaksRequests(fault);
+  ["outside-service", "webhooks", "cells"].includes(fault.record.kind) || breaksRequests(fault);
 
 /** The connections are reset within this time after the request of a fault. */
 const resetDelayNs = 5e8;

@@ -28,8 +28,8 @@ export interface Interference {
 }
 
 export interface Step {
-  /** A `request` goes to a node, and a `call` to the outside service. An `event` is a fault, or an exit of a node. */
-  readonly type: "submit" | "request" | "call" | "listing" | "log" | "event" | "repeat";
+  /** A `request` goes to a node, and a `call` to the outside service, and a `webhook` back from there. An `event` is a fault, or an exit of a node. */
+  readonly type: "submit" | "request" | "call" | "webhook" | "listing" | "log" | "event" | "repeat";
   readonly timeNs: number;
   /** A step with both ends is an arrow. Any other one is a note, on the lifeline `from` or across all of them. */
   readonly from?: string | undefined;

@@ -3,7 +3,7 @@ import { growingRun } from "../../../../checker/index.js";
 import { boundOf, type CheckContext, type Questions, type RunningWorkload } from "../../../../run/index.js";
 import { failuresOfIds, type IdVerdicts } from "../../effects/checker.js";
 import { effectsPromised, type EffectsPromise } from "../../effects/events.js";
-import { backlogOf, type Backlog } from "../../progress/backlog.js";
+import { backlogOf, mayDropIds, type Backlog } from "../../progress/backlog.js";
 import { questionsOnWork } from "../../progress/check.js";
 import { awaitLateEffects } from "../../progress/late-effects.js";
 import type { FollowedId, FollowedIds } from "./followed-ids.js";
@@ -37,6 +37,10 @@ export class Bench {
 
   get promise(): EffectsPromise | undefined {
     return effectsPromised.in(this.parts.context.history.others)[0]?.detail;
+  }
+
+  get mayDropIds(): boolean {
+    return mayDropIds(this.parts.context.history);
   }
 
   nowMs(): number {

@@ -5,7 +5,8 @@
 // Each sort of hit may harm or repair the recoveries of the later sorts, but hardly those of the earlier ones. And the
 // leases of the killed workers run out while the other cells go on. The cells with two hits are many, and may not all get their turn. So
 // they follow with their kills last, which cost the most. Repeats end a round, because nothing must disturb them.
-import { isKill, outsideServer, type Cell, type Hit } from "../cell.js";
+// The hits of a webhook begin it, because they are few, cost little, and are what each provider does.
+import { isKill, isOfWebhook, outsideServer, type Cell, type Hit } from "../cell.js";
 import type { PlacedCell } from "../matrix/attempts.js";
 
 export interface Pace {
@@ -29,7 +30,7 @@ const lateRecovery = { afterMs: 500, apartMs: 1_500 };
 function sortOf({ step, how }: Hit): (typeof sorts)[number] {
   if (isKill(how)) return "kill";
   if (how === "held") return "hold";
-  if (how === "refused-long") return "long refusal";
+  if (how === "refused-long" || how === "webhook-late") return "long refusal";
   if (how === "refused-for-good") return "refusal for good";
   return step.server !== outsideServer && (how === "request-lost" || how === "answer-lost") ? "connection" : "error";
 }
@@ -40,9 +41,9 @@ const hasKill = ({ cell }: PlacedCell): boolean => rankOf(cell) === 0;
 /** The cells of one part of a round come before those of the next. */
 function partOf(placed: PlacedCell): number {
   // A blockage would void the cells before it.
-  if (placed.mayBlock === true) return -1;
+  if (placed.mayBlock === true) return -2;
   if (placed.isRepeat === true) return 3;
-  if (placed.cell.hits.length === 1) return 0;
+  if (placed.cell.hits.length === 1) return placed.cell.hits.some(({ how }) => isOfWebhook(how)) ? -1 : 0;
   return hasKill(placed) ? 2 : 1;
 }
 

@@ -20,6 +20,8 @@ interface Sighting extends Pick<StepTraits, "hasRequest"> {
 }
 
 const maxStepsOfLeg = 300;
+/** The kind of a commit that follows a write names that write. */
+const endOfReads = /^(?:COMMIT|ROLLBACK)$/i;
 
 export class FollowedId {
   /** The cell whose next hit may land. */
@@ -34,6 +36,8 @@ export class FollowedId {
   /** The node of its latest step, unless that has been killed since, and when that step was. */
   node: string | undefined;
   seenMs = -Infinity;
+  /** How many deliveries of its webhooks are under way. */
+  openWebhooks = 0;
   /** The steps before the first hit, and those after each. */
   readonly #legs: Sighting[][] = [[]];
 
@@ -42,6 +46,10 @@ export class FollowedId {
     readonly key: string,
     readonly submittedMs: number,
   ) {}
+
+  get nextHit(): Hit | undefined {
+    return this.armed?.hits[this.hitTimesMs.length];
+  }
 
   /** Whether the id has taken this step since its latest hit, or at all if it had none. */
   hasTaken(wanted: WayStep): boolean {
@@ -75,7 +83,7 @@ export class FollowedId {
     // An id that is polled for ever must not fill the memory.
     if (leg.length < maxStepsOfLeg) leg.push({ exchange, step, hasRequest, timeMs });
 
-    const hit = this.armed?.hits[this.hitTimesMs.length];
+    const hit = this.nextHit;
     const isDue = hit !== undefined && isSameStep(hit.step, step) && (hasRequest || actsAtAnswer(hit.how));
     return isDue ? hit : undefined;
   }
@@ -116,9 +124,17 @@ export class FollowedIds {
     return followed;
   }
 
+  /** A listing may read within a transaction. The handler of a webhook reads at the same nodes, but asks for its own id. */
+  #servesListing({ node, kind, isRead }: Exchange, askedIds: readonly number[]): boolean {
+    if (this.openReads === 0 || !this.servers.includes(node)) return false;
+
+    const hasOpenWebhook = askedIds.some((id) => (this.#byId.get(id)?.openWebhooks ?? 0) > 0);
+    return isRead ? !hasOpenWebhook : endOfReads.test(kind);
+  }
+
   /** Notes that an exchange is a step of these ids. Returns the first hit that is due at it. */
   see(exchange: Exchange, ids: readonly number[], hasRequest: boolean): Aim | undefined {
-    if (this.openReads > 0 && exchange.isRead && this.servers.includes(exchange.node)) return undefined;
+    if (this.#servesListing(exchange, hasRequest ? ids : [])) return undefined;
 
     const aims = ids.flatMap((id) => {
       const target = this.#byId.get(id);

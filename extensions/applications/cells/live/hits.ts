@@ -1,4 +1,4 @@
-// Carries the hits out, in a relay on each link between services and at the outside service.
+// Carries the hits out, in a relay on each link between services, at the outside service, and in its webhooks.
 import { partOf, type Cluster, type DirectedLink, type NodeName } from "../../../../cluster/index.js";
 import { allOrFirstError } from "../../../../common/index.js";
 import { redacted, type RequestBreakage } from "../../../../history/index.js";
@@ -13,6 +13,9 @@ import { LinkRelay } from "../../requests/link-relay.js";
 import { isWrite } from "../../requests/protocols/sql.js";
 import type { Break } from "../../requests/relayed-connection.js";
 import type { RequestTrace } from "../../requests/trace.js";
+import { kindOfWebhook, webhookTroubles, type DueWebhook } from "../../webhooks/events.js";
+import { webhookSenderOf } from "../../webhooks/observer.js";
+import type { SingleWebhookTrouble } from "../../webhooks/sender.js";
 import { actsAtAnswer, isKill, outsideServer, type Breakage } from "../cell.js";
 import { hitLanded } from "../events.js";
 import type { Aim, Exchange, FollowedId, FollowedIds } from "./followed-ids.js";
@@ -24,6 +27,8 @@ export interface HitsOptions {
   readonly recording: Pick<Recording, "record">;
   /** How long a held answer is delayed. */
   readonly holdMs: number;
+  /** How long a late webhook is delayed. */
+  readonly lateMs: number;
   /** Whether an id may still have work at the node of its latest step. */
   readonly isUnderWay: (followed: FollowedId) => boolean;
 }
@@ -44,6 +49,12 @@ const breakagesOfRelay: Partial<Record<Breakage, RequestBreakage>> = {
   "killed-after": "caller-killed",
   held: "answer-withheld",
 };
+
+/**
+ * Two copies of a webhook race within a millisecond or two, so luck would decide their cell. The first answers that their handlers
+ * get are therefore delayed, as by a busy database. Each handler has then looked before the other one acts.
+ */
+const race = { answers: 8, delayMs: 50 };
 
 class AimingRelay extends LinkRelay {
   constructor(
@@ -66,6 +77,8 @@ export class Hits {
   /** The nodes that Minos has killed, until they are ready again. */
   readonly #restarts = new Map<NodeName, Promise<void>>();
   readonly #refusals = new Set<ServiceFault>();
+  /** For each id whose webhook comes twice at once, how many answers are still to be delayed. */
+  readonly #delaysById = new Map<number, number>();
   /** When the last hold or refusal ends that ends by itself. */
   #troubleEndsMs = 0;
   /** The first error of a restart. */
@@ -91,6 +104,12 @@ export class Hits {
     const connections = partOf(cluster, "serviceConnections");
     const desk = outsideServiceOf(cluster)?.desk;
     if (desk !== undefined) desk.aim = (call) => this.#troubleOf(call);
+
+    const sender = webhookSenderOf(cluster);
+    if (sender !== undefined) {
+      sender.aim = (due, node) => this.#troubleOfWebhook(due, node);
+      sender.onDelivery = (due, node) => this.#seeDelivery(due, node);
+    }
     await allOrFirstError(this.#relays.map((relay) => connections.divert(relay.link, relay)));
   }
 
@@ -165,7 +184,54 @@ export class Hits {
     const aim = asked?.aim ?? ofAnswer;
     return aim?.targets.some(({ armed }) => armed !== undefined) === true
       ? this.#breakOf(aim, link, passage, exchange)
-      : null;
+      : this.#delayOfRace(passage);
+  }
+
+  #delayOfRace({ ids }: Passage): Break | null {
+    const id = ids.find((candidate) => (this.#delaysById.get(candidate) ?? 0) > 0);
+    if (id === undefined) return null;
+
+    this.#delaysById.set(id, (this.#delaysById.get(id) ?? 0) - 1);
+    return { how: "answer-withheld", passes: false, forMs: race.delayMs };
+  }
+
+  #exchangeOfWebhook({ route }: DueWebhook, node: string): Exchange {
+    const kind = redacted(kindOfWebhook(route));
+    return {
+      caller: this.#tierOf(node),
+      server: outsideServer,
+      kind,
+      node,
+      errorCount: 0,
+      isRead: false,
+      hasAnswer: true,
+    };
+  }
+
+  /** The trouble of a webhook must be known when its call is carried out, which is before the id comes to that step. */
+  #troubleOfWebhook(due: DueWebhook, node: string): SingleWebhookTrouble | null {
+    const { ids, control, lateMs } = this.options;
+    const exchange = this.#exchangeOfWebhook(due, node);
+    const target = ids.get(due.id);
+    const hit = target?.nextHit;
+    const trouble = webhookTroubles.find((candidate) => hit?.how === `webhook-${candidate}`);
+    if (target === undefined || hit?.step.kind !== exchange.kind || trouble === undefined) return null;
+
+    this.#land({ ...hit, targets: [target] }, exchange, []);
+    return { trouble, ...(trouble === "late" && { until: control.wait(this.#lastFor(lateMs)) }) };
+  }
+
+  #seeDelivery(due: DueWebhook, node: string): () => void {
+    const { ids } = this.options;
+    const followed = ids.get(due.id);
+    if (followed === undefined) return () => undefined;
+
+    followed.take(this.#exchangeOfWebhook(due, node), false, ids.nowMs());
+    if (due.trouble === "at-once") this.#delaysById.getOrInsert(due.id, race.answers);
+    followed.openWebhooks += 1;
+    return () => {
+      followed.openWebhooks -= 1;
+    };
   }
 
   #breakOf(aim: Aim, link: DirectedLink, { kind, ids, errors = [] }: Passage, exchange: Exchange): Break | null {
@@ -226,6 +292,8 @@ export class Hits {
       case "refused-long":
       case "refused-for-good":
         for (const { id } of aim.targets) this.#refuse(id, aim.how);
+        return null;
+      default:
         return null;
     }
   }

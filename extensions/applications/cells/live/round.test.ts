@@ -35,6 +35,7 @@ async function roundUnder(promise: Partial<EffectsPromise>, downMs: number) {
   const bench = {
     boundMs: 30_000,
     promise,
+    mayDropIds: promise.delivery === "at-most-once",
     nowMs: () => nowMs,
     submit,
     submitAndWait: submit,

@@ -4,7 +4,7 @@
 //
 // A control is an id without a hit. When it has got through, the application works again, and the next
 // cell may begin. cell-queue.ts orders the cells, and lets several share a control if the way is slow.
-import { isOfVariant, isSameStep } from "../cell.js";
+import { isOfVariant, isSameStep, isWebhook } from "../cell.js";
 import type { Attempt, PlacedCell } from "../matrix/attempts.js";
 import { durationMsOf, goalsOf, type UsualWay } from "../matrix/ways.js";
 import type { IdVerdicts } from "../../effects/checker.js";
@@ -157,7 +157,7 @@ export class Round {
    */
   async #untilNoKeyIsIdle(): Promise<readonly FollowedId[]> {
     const { bench } = this.options;
-    if (bench.promise?.delivery !== "at-most-once") return [];
+    if (!bench.mayDropIds) return [];
 
     const sent: FollowedId[] = [];
     const works = async (): Promise<boolean> => !(await bench.backlog()).hasIdleKey;
@@ -249,7 +249,9 @@ export function attemptOf(sent: SentCell, verdicts: IdVerdicts): readonly Attemp
   if (followed.hitTimesMs.length < cell.hits.length || own === "undecided") return [];
 
   // An id that was never accepted owes no effect. That is a fair outcome only if the hit has broken the submit itself.
-  const hasHitIntake = followed.stepsAfter(0)[0]?.step.caller === cell.hits[0]?.step.caller;
+  const [hit] = cell.hits;
+  const hasHitIntake =
+    hit !== undefined && !isWebhook(hit.step) && followed.stepsAfter(0)[0]?.step.caller === hit.step.caller;
   if (own === undefined && followed.outcome !== "ok" && !hasHitIntake) return [];
 
   const harmed = bystanders.flatMap(({ id }) => {

@@ -7,8 +7,11 @@
 import {
   actsAtAnswer,
   costOf,
+  breakages,
   isKill,
+  isOfWebhook,
   isSameStep,
+  isWebhook,
   nameOfStep,
   outsideServer,
   type Breakage,
@@ -24,6 +27,8 @@ const errors: readonly Breakage[] = ["error-answer", "other-error"];
 /** The ways to break one of the `steps`. */
 function breakagesOf(taken: TakenStep, steps: readonly TakenStep[]): readonly Breakage[] {
   const { step, hasRequest, hasAnswer, errorCount, persists } = taken;
+  if (isWebhook(step)) return breakages.filter(isOfWebhook);
+
   const ofCaller = stepsOfCaller(steps, step.caller);
   const next = ofCaller[ofCaller.indexOf(taken) + 1];
 
@@ -100,7 +105,7 @@ export function byUrgency(cells: readonly PlacedCell[], ways: readonly UsualWay[
   return { urgent, later };
 }
 
-const isBrief = (how: Breakage): boolean => how !== "held" && how !== "refused-long" && how !== "refused-for-good";
+const isBrief = (how: Breakage): boolean => !["held", "refused-long", "refused-for-good", "webhook-late"].includes(how);
 
 /**
  * The steps after a hit that belong to its recovery, each with a name for its part in that. A usual request has a part too if it comes
@@ -163,7 +168,7 @@ export function secondHitsOf(results: readonly JudgedCell[], ways: readonly Usua
     const isWorthIt =
       first.step.server === outsideServer ||
       (!isKill(first.how) && first.how !== "other-error" && retry?.persists === true);
-    if (retry === undefined || !isWorthIt || retried.has(keyOf(first))) continue;
+    if (retry === undefined || isWebhook(retry.step) || !isWorthIt || retried.has(keyOf(first))) continue;
 
     retried.add(keyOf(first));
     ofRetries.push(withSecond(retry, first.how));

@@ -1,6 +1,6 @@
 // Makes a find of each group of failed cells (group.ts), and says which cells must be repeated before it can be believed.
 import { itemAt } from "../../../../history/index.js";
-import { actsAtAnswer, costOf, isKill, isSameStep, keyOfStep, type WayStep } from "../cell.js";
+import { actsAtAnswer, costOf, isKill, isOfWebhook, isSameStep, keyOfStep, type WayStep } from "../cell.js";
 import type { CellFind, Symptom } from "../events.js";
 import { siteOf, storyOf } from "../story.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
@@ -90,7 +90,9 @@ function findOf(group: readonly JudgedCell[], ways: readonly UsualWay[]): CellFi
   const window = inOrderOfWay([...ofKills, ...broken, ...rescues], way);
 
   const kills = isLoss({ symptom }) ? clear.flatMap(({ cell }) => cell.hits.filter(({ how }) => isKill(how))) : [];
-  const crashWindow = best.cell.hits.length === 1 && kills.length > 0 ? inOrderOfWay(ofKills, way) : [];
+  const [hit, secondHit] = best.cell.hits;
+  const isPlainBreak = hit !== undefined && secondHit === undefined && !isOfWebhook(hit.how);
+  const crashWindow = isPlainBreak && kills.length > 0 ? inOrderOfWay(ofKills, way) : [];
   const [, ...repeats] = best.attempts;
   return {
     site: siteOf(symptom, best.cell, window),

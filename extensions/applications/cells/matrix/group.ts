@@ -11,12 +11,17 @@
 //
 // If an id is lost only when it fails again after a rescue, such as a sweep, the cause is that the rescue comes only once.
 //
+// A webhook that the application drops if it comes too early is one cause too. Each hit that delays the caller after its call lets the
+// webhook overtake it.
+//
 // A repeated effect has one cause wherever the repeat was provoked, which is that its route does not recognise a repeat.
 // The exception is an id that the application has stored twice.
 import { isPlainInsert } from "../../requests/protocols/sql.js";
 import {
   actsAtAnswer,
+  isCall,
   isKill,
+  isOfWebhook,
   isSameStep,
   keyOfCell,
   nameOfStep,
@@ -24,6 +29,7 @@ import {
   type Hit,
   type WayStep,
 } from "../cell.js";
+import { kindOfWebhook } from "../../webhooks/events.js";
 import { keyOfSymptom, type Attempt, type JudgedCell } from "./attempts.js";
 import { stepsOfCaller, type TakenStep, type UsualStep, type UsualWay } from "./ways.js";
 
@@ -80,6 +86,10 @@ class Rules {
     // Nothing tells where the other ids were when a hit struck them, so any loss at that caller may be theirs.
     if (symptom?.of_later_ids === true || other?.of_later_ids === true) return hasSameCaller;
 
+    const overtaken = [first, second].filter((failure) => this.#isOvertakenByWebhook(failure));
+    if (overtaken.length > 0) return overtaken.length === 2;
+    if (isOfWebhook(first.last.how) || isOfWebhook(second.last.how)) return first.last.how === second.last.how;
+
     const [rescue, otherRescue] = [first, second].map(({ attempt }) => spentRescueOf(attempt, this.ways));
     if (rescue !== undefined && otherRescue !== undefined) return nameOfStep(rescue) === nameOfStep(otherRescue);
 
@@ -88,6 +98,23 @@ class Rules {
     if (kills.length > 0 && otherKills.length > 0)
       return kills.some((kill) => otherKills.some((otherKill) => this.#areInOneWindow(kill, otherKill)));
     return kills.length === 0 && otherKills.length === 0 && hasSameCaller && this.#haveOneHandler(first, second);
+  }
+
+  /** Whether an early webhook loses an id alike, and the failure's last hit is that or lies between the call and its webhook. */
+  #isOvertakenByWebhook({ result: { way }, last, attempt }: Failure): boolean {
+    const steps = this.ways[way]?.steps.map(({ step }) => step) ?? [];
+    const position = steps.findIndex((step) => isSameStep(step, last.step));
+    const liesBefore = (webhook: WayStep): boolean => {
+      const call = steps.findIndex((step) => isCall(step) && kindOfWebhook(step.kind) === webhook.kind);
+      const isAfterCall = position > call || (position === call && actsAtAnswer(last.how));
+      return call >= 0 && isAfterCall && position < steps.findIndex((step) => isSameStep(step, webhook));
+    };
+
+    const early = this.results
+      .filter(({ outcome, failures }) => outcome === "failed" && failures[0]?.symptom?.route === attempt.symptom?.route)
+      .filter(({ failures }) => failures.some(isLoss))
+      .flatMap(({ cell }) => cell.hits.filter(({ how }) => how === "webhook-early"));
+    return last.how === "webhook-early" || early.some(({ step }) => liesBefore(step));
   }
 
   /** Whether the application has taken one id for two pieces of work. No idempotency key of a call can make up for that. */
@@ -128,7 +155,7 @@ class Rules {
     const beside = this.#hitsBeside(way, first);
     // A caller that recovers from some refusals of a call has a way out of its window, and has only failed to take it.
     const isRefusedCall = ({ step, how }: Hit): boolean =>
-      step.server === outsideServer && !isKill(how) && !actsAtAnswer(how) && how !== "refused-for-good";
+      isCall(step) && !isKill(how) && !actsAtAnswer(how) && how !== "refused-for-good";
     const survivesOthers = beside.some(
       (other) => isRefusedCall(other) && isSameStep(other.step, last.step) && other.result.outcome === "passed",
     );

@@ -6,7 +6,7 @@
 //   id % 3 = 0    INSERT  LPUSH  BRPOP  POST /vouchers  POST /mails
 //   the others    INSERT  LPUSH  BRPOP  (SELECT rates)  POST /mails
 import { groupBy } from "../../../../checker/index.js";
-import { isOfVariant, isSameStep, keyOfStep, outsideServer, type Variant, type WayStep } from "../cell.js";
+import { isCall, isOfVariant, isSameStep, isWebhook, keyOfStep, type Variant, type WayStep } from "../cell.js";
 
 /** What decides how a step can be broken. */
 export interface StepTraits {
@@ -67,7 +67,7 @@ function usualStepsOf(ids: readonly HealthyId[]): readonly UsualStep[] {
   const isOfMost = (takers: readonly unknown[]): boolean => takers.length > ids.length / 2;
 
   // A poll may meet an id once, several times or never, and a number in an answer or in a pushed message may only look like a key.
-  const isOwn = ({ step, hasRequest }: TakenStep): boolean => step.nth === 1 && hasRequest;
+  const isOwn = ({ step, hasRequest }: TakenStep): boolean => step.nth === 1 && (hasRequest || isWebhook(step));
   const isUsual = (takers: Readonly<typeof all>): boolean =>
     takers.some(isOwn) ? takers.length >= Math.min(minIdsOfStep, ids.length) : isOfMost(takers);
   const meanPosition = (takers: Readonly<typeof all>): number => mean(takers.map(({ position }) => position));
@@ -109,7 +109,9 @@ export function waysOf(ids: readonly HealthyId[]): readonly UsualWay[] {
 
 /** An id that has taken one of these steps has got through the application. Its later steps only tidy up. */
 export function goalsOf({ steps }: UsualWay): readonly UsualStep[] {
-  const calls = steps.filter(({ step, persists }) => step.server === outsideServer && persists);
+  // A call with a webhook is only half of the way.
+  const rest = steps.slice(steps.findLastIndex(({ step }) => isWebhook(step)) + 1);
+  const calls = rest.filter(({ step, persists }) => isCall(step) && persists);
   const certain = steps.filter(({ share }) => share === 1);
   const lastCall = calls.findLast(({ share }) => share === 1);
   if (calls.length > 0) return lastCall === undefined ? calls : [lastCall];
