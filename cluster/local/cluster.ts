@@ -270,6 +270,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       onDeath: (detail) => this.emit({ type: "proxy-died", detail }),
     });
     this.#servers.push(server);
+    // The process of the built-in servers also serves other runs, and ends with Minos by itself.
+    if (program === null) return server;
 
     const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
     if (facts === null) throw new ClusterError("the proxy server ended immediately after its start");

@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import {
+  operatingSystem,
   privateFolder,
   ClusterError,
   partOf,
@@ -156,8 +157,9 @@ test("nodes connect to each other only through the proxy server", async () => {
 
 test("the death of the proxy server is reported, and the cluster can still be torn down", async () => {
   const bench = await bootBench();
-  const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.processes.observe(node)));
-  const [proxyPid] = livingOf(bench.options.runId).filter((pid) => !nodes.some((node) => node.pid === pid));
+  const table = await operatingSystem.processes();
+  const isOwnProxy = (pid: number) => table.factsOf(pid)?.parent === process.pid && /proxy/.test(table.commandOf(pid));
+  const proxyPid = [...table.pids()].find(isOwnProxy);
   if (proxyPid === undefined) throw new Error("no proxy server");
   process.kill(proxyPid, "SIGKILL");
   await until("the death is reported", () => bench.events.some((event) => event.type === "proxy-died"));

@@ -18,7 +18,7 @@ import type { Evidence } from "../crashes.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
 import { ExpectedExits } from "../expected-exits.js";
 import type { Machine } from "./boot/machine.js";
-import { ExitFeed } from "./exits/exit-feed.js";
+import { ExitFeed, leaseExitFeed } from "./exits/exit-feed.js";
 import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
@@ -43,7 +43,7 @@ import type { ClusterExtension } from "../extension.js";
 /** The time limit of a request for a node's status. */
 const statusLimitMs = 10_000;
 /** During the boot, the pause between two such requests to a node that is not ready yet. */
-const readyPollMs = 20;
+const readyPollMs = 50;
 
 export interface RealClusterOptions extends ClusterOptions {
   /** Why the power cannot be cut, or null if it can. Default: detected on this machine. */
@@ -88,7 +88,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   /** What the system's `launch` was last told about each node, such as its addresses. */
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
-  readonly #exitFeed = new ExitFeed();
+  #exitFeed: ReturnType<typeof leaseExitFeed> | null = null;
   readonly #turns = new Map<NodeName, ReturnType<typeof oneAtATime>>();
 
   /**
@@ -160,7 +160,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       assertValidOptions(this.clusterOptions);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
-      await this.#exitFeed.open();
+      this.#exitFeed = leaseExitFeed();
+      await this.#exitFeed.value.opened;
       await this.#openInterceptors();
       this.clients?.warmUp(this.clusterOptions.plan?.concurrency ?? 1);
 
@@ -224,7 +225,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.stage = "torn-down";
 
     await Promise.all([...this.#watches.values()].map((watch) => watch.close()));
-    this.#exitFeed.close();
+    await this.#exitFeed?.release();
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
@@ -379,7 +380,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
     const restart = () => this.#inTurn(node, () => member().start());
-    const exitFeed = this.#exitFeed;
+    const exitFeed = this.#exitFeed?.value.feed ?? new ExitFeed();
     const { faultTimes } = this.exits;
     const bytesOfNodes = () => [...this.#watches.values()].reduce((sum, other) => sum + other.residentBytes(), 0);
     const options = { node, directory, crashPatterns, assertionPatterns, exitFeed, faultTimes, emit, member };

@@ -3,7 +3,7 @@
 import { describe } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
 import { ProxyServer } from "./server/api.js";
-import type { RunningProxyServer } from "./start.js";
+import type { RunningProxyServer } from "./running-server.js";
 import { startServer } from "./testing/leased.js";
 import { apiCases } from "./testing/api.case.js";
 import { busyMeshCases } from "./testing/busy-mesh.case.js";

@@ -9,5 +9,6 @@ export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.
 export { LinkMesh } from "./mesh.js";
 export { TcpForwarder } from "./server/forwarder.js";
 export type { Ends } from "./server/router.js";
-export { startProxyServer, type RunningProxyServer, type RouterChannel } from "./start.js";
+export type { RouterChannel, RunningProxyServer } from "./running-server.js";
+export { startProxyServer } from "./start.js";
 export type * from "./types.js";

@@ -1,21 +1,32 @@
 // Runs the built-in proxy server as a process:
 //
-//   node main.js [--host 127.0.0.1] [--port 0] [--exit-with-parent]
+//   node main.js [--host 127.0.0.1] [--port 0]
 //
-// The process prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With --exit-with-parent,
-// it also ends when its standard input closes. Over an IPC channel, its parent can make it listen at further addresses,
-// and say where each connection to them must go (server/router.ts).
+// The process prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT.
+//
+// A process with an IPC channel takes no options. It opens and closes servers as its parent asks (server/many-servers.ts),
+// and ends with that parent.
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
-import { router } from "./server/router.js";
+import { manyServers } from "./server/many-servers.js";
+
+function serveParent(): void {
+  // Without a callback, sending to a parent that is gone would raise an unhandled error.
+  process.on(
+    "message",
+    manyServers((message) => process.send?.(message, () => undefined)),
+  );
+  process.once("disconnect", () => process.exit(0));
+}
 
 async function main(): Promise<void> {
+  if (process.send !== undefined) return serveParent();
+
   const { values } = parseArgs({
     options: {
       host: { type: "string", default: "127.0.0.1" },
       port: { type: "string", default: "0" },
-      "exit-with-parent": { type: "boolean", default: false },
     },
   });
   const requestedPort = Number(values.port);
@@ -23,12 +34,6 @@ async function main(): Promise<void> {
     throw new Error(`--port ${values.port} is not a port`);
 
   const server = new ProxyServer({ host: values.host, port: requestedPort });
-  const handle = router(
-    // Without a callback, sending to a parent that is gone would raise an unhandled error.
-    (message) => process.send?.(message, () => undefined),
-    (socket, target) => server.adopt(socket, target),
-  );
-  process.on("message", handle);
   const { port } = await server.listen();
 
   let isStopping = false;
@@ -41,11 +46,6 @@ async function main(): Promise<void> {
   };
   process.on("SIGTERM", stop);
   process.on("SIGINT", stop);
-  if (values["exit-with-parent"]) {
-    process.stdin.on("error", stop);
-    process.stdin.on("close", stop);
-    process.stdin.resume();
-  }
 
   process.stdout.write(`${JSON.stringify({ listening: port })}\n`);
 }

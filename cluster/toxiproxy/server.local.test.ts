@@ -1,6 +1,7 @@
 // Tests the built-in server's limits, lifecycle and deliberate differences from Toxiproxy. It runs
 // in this process, except in the lifecycle tests.
 import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -213,8 +214,8 @@ describe("the server's own process", () => {
   afterEach(() => rm(directory, { recursive: true }));
 
   /** A bundle run from a directory without node_modules, as in an image. */
-  const run = async (...flags: string[]) => {
-    const child = spawn(process.execPath, [bundle, ...flags], { cwd: directory, stdio: ["pipe", "pipe", "inherit"] });
+  const run = async () => {
+    const child = spawn(process.execPath, [bundle], { cwd: directory, stdio: ["pipe", "pipe", "inherit"] });
     const ended = new Promise<number | null>((resolve) => {
       child.once("exit", (code) => resolve(code));
     });
@@ -243,15 +244,13 @@ describe("the server's own process", () => {
     await ended;
   });
 
-  test("ends when its parent's pipe closes, if told to, and only then", async () => {
-    const tied = await run("--exit-with-parent");
-    const free = await run();
-    tied.child.stdin.end();
-    free.child.stdin.end();
-    expect(await tied.ended).toBe(0);
-    expect((await fetch(`${free.api}/version`)).status).toBe(200);
-    free.child.kill("SIGTERM");
-    await free.ended;
+  test("ends when the channel to its parent closes, although it has a server", async () => {
+    const child = spawn(process.execPath, [bundle], { stdio: ["ignore", "ignore", "inherit", "ipc"] });
+    child.send({ type: "open", id: 1, port: 0 });
+    expect((await once(child, "message"))[0]).toEqual({ type: "done", id: 1 });
+
+    child.disconnect();
+    expect((await once(child, "exit"))[0]).toBe(0);
   });
 
   test("refuses an unknown flag and a bad port with 254 and a sentence that names it", async () => {

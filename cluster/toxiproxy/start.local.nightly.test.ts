@@ -6,7 +6,7 @@ import { createServer as createTcpServer } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
 import { createMesh, startServer } from "./testing/leased.js";
-import type { RunningProxyServer } from "./start.js";
+import type { RunningProxyServer } from "./running-server.js";
 import { Peer, until } from "./testing/wires.js";
 
 const cleanUps: (() => Promise<void> | void)[] = [];
@@ -31,6 +31,19 @@ describe("startProxyServer", () => {
     await other.stop();
     await other.stop();
     expect(deaths.length).toBe(1);
+  });
+
+  test("built-in servers share a process, which outlives each but the last", async () => {
+    const first = await start();
+    const second = await start();
+    expect(second.pid).toBe(first.pid);
+
+    await first.stop();
+    await expect(fetch(`${first.api}/version`)).rejects.toThrow("fetch failed");
+    expect((await fetch(`${second.api}/version`)).status).toBe(200);
+
+    await second.stop();
+    expect(() => process.kill(second.pid, 0)).toThrow("ESRCH");
   });
 
   test("a program that is not there is an error that names it", async () => {

@@ -41,7 +41,7 @@ export interface PrefixWatch {
 const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 /** The shortest pause between two checks. Each check judges some old operations again, so rare checks cost far less. */
-const minRealPauseNs = { resting: 1_000e6, normal: 500e6, urgent: 50e6 };
+const minRealPauseNs = { resting: 2_000e6, normal: 500e6, urgent: 50e6 };
 /**
  * Once this many answers are unchecked, the next check does not wait for `minRealPauseNs`. More answers would make the
  * check long, and it would delay the clients.

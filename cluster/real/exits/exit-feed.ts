@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { packageInfo } from "../../../common/index.js";
+import { packageInfo, shared } from "../../../common/index.js";
 import { steadyUnixMs } from "../log-times.js";
 import { ProcessTree } from "./process-tree.js";
 
@@ -56,3 +56,17 @@ export class ExitFeed {
     this.#child?.kill("SIGKILL");
   }
 }
+
+/** The feed of this process. It covers the whole machine, so all clusters share it until it has missed an exit. */
+export const leaseExitFeed = shared({
+  open() {
+    const feed = new ExitFeed();
+    const opening = { feed, hasOpened: false, opened: feed.open() };
+    void opening.opened.then(() => {
+      opening.hasOpened = true;
+    });
+    return opening;
+  },
+  close: ({ feed }) => feed.close(),
+  isBroken: ({ feed, hasOpened }) => hasOpened && feed.whyUnseen !== undefined,
+});

@@ -28,11 +28,17 @@ export type FromRouter =
   /** A new connection. `index` says to which of the addresses in `listen`, and `id` names it in the reply `route`. */
   | { readonly type: "caller"; readonly id: number; readonly index: number; readonly ends: Ends };
 
-/** Returns the handler of the parent's messages. `adopt` gives a socket to the proxy at `target`, if there is one. */
+export interface Router {
+  /** Handles a message of the parent. */
+  take(message: ToRouter): void;
+  close(): void;
+}
+
+/** `adopt` gives a socket to the proxy at `target`, if there is one. */
 export function router(
   send: (message: FromRouter) => void,
   adopt: (socket: Socket, target: Address) => boolean,
-): (message: ToRouter) => void {
+): Router {
   const forwarder = new TcpForwarder();
   /** For each connection that waits for its target, by id, the function that takes the target. */
   const waiting = new Map<number, (target: Address) => void>();
@@ -49,7 +55,7 @@ export function router(
     return !accepted.destroyed && adopt(accepted, target) ? null : target;
   }
 
-  return (message) => {
+  function take(message: ToRouter): void {
     if (message.type === "route") {
       waiting.get(message.id)?.(message.target);
       waiting.delete(message.id);
@@ -63,5 +69,7 @@ export function router(
       () => send({ type: "listening", problem: null }),
       (error: unknown) => send({ type: "listening", problem: messageOf(error) }),
     );
-  };
+  }
+
+  return { take, close: () => forwarder.close() };
 }

@@ -2,7 +2,7 @@
 // and compares status, content type and whole body. Ports, which the server draws, are written as
 // PORT. The expectations were read off Toxiproxy 2.13, and the same file runs against it.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { RunningProxyServer } from "../start.js";
+import type { RunningProxyServer } from "../running-server.js";
 
 interface Answer {
   readonly status: number;

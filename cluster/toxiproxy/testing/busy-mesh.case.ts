@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { CounterSource } from "../counter-source.js";
 import type { LinkMesh } from "../mesh.js";
 import { createMesh } from "./leased.js";
-import type { RunningProxyServer } from "../start.js";
+import type { RunningProxyServer } from "../running-server.js";
 import type { Link, LinkCounters } from "../types.js";
 import { Peer, dial, pause, until } from "./wires.js";
 import type { End } from "./wires.js";

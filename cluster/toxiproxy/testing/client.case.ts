@@ -2,7 +2,7 @@
 // that Minos makes, and check what it hands back.
 import { Toxiproxy } from "toxiproxy-node-client";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { RunningProxyServer } from "../start.js";
+import type { RunningProxyServer } from "../running-server.js";
 
 export function clientCases(start: () => Promise<RunningProxyServer>): void {
   describe("toxiproxy-node-client", () => {

@@ -2,7 +2,8 @@
 import { onTestFinished } from "vitest";
 import { leasePorts } from "../../local/ports.js";
 import { LinkMesh, type LinkMeshOptions } from "../mesh.js";
-import { startProxyServer, type ProxyServerOptions } from "../start.js";
+import type { ProxyServerOptions } from "../running-server.js";
+import { startProxyServer } from "../start.js";
 
 /** Returns a function that gives another free port at each call. */
 export async function freePorts(count: number): Promise<() => number> {

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { LinkMesh } from "../mesh.js";
 import { createMesh } from "./leased.js";
 import type { CounterSource } from "../counter-source.js";
-import type { RunningProxyServer } from "../start.js";
+import type { RunningProxyServer } from "../running-server.js";
 import type { CutMode, Link, LinkCounters } from "../types.js";
 import { Peer, hourMs, pause, until } from "./wires.js";
 import type { Wire } from "./wires.js";

@@ -3,7 +3,7 @@
 // must not be delayed has to pass a delay of an hour. ../server/stages.test.ts has exact times.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { isNightly } from "../../../test/testing/cases.js";
-import type { RunningProxyServer } from "../start.js";
+import type { RunningProxyServer } from "../running-server.js";
 import type { Address } from "../types.js";
 import { End, Peer, dial, hourMs, pause, until } from "./wires.js";
 import type { Wire } from "./wires.js";

@@ -6,7 +6,7 @@
 // stamps it with the time, including any wait for a processor.
 import { createHistogram, performance } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
-import { scriptText } from "../../../common/index.js";
+import { scriptText, shared } from "../../../common/index.js";
 import type { OtherRecord, RunnerDetails } from "../../../history/index.js";
 import { readThrottling, throttledSince } from "./throttling.js";
 
@@ -21,8 +21,25 @@ const congestedFromMs = 20;
 /** From this average on, single delays come near the time limit of an operation. */
 const overloadedFromMs = 50;
 
+type Pace = keyof typeof periodsMs;
+
+/** The thread that rings at this period. The runs of a process have the same lag, so they share it. */
+const sharedProbe = (everyMs: number) =>
+  shared({
+    open() {
+      const script = scriptText("run/scripts/lag-probe.cjs");
+      const thread = new Worker(script, { eval: true, workerData: everyMs, stdout: true, stderr: true });
+      return thread.setMaxListeners(0).on("error", () => undefined);
+    },
+    close: (thread) => thread.terminate(),
+    // A thread that has ended has this id.
+    isBroken: (thread) => thread.threadId === -1,
+  });
+const probes = { usual: sharedProbe(periodsMs.usual), resting: sharedProbe(periodsMs.resting) };
+
 /** Calls `report` for each delay of at least `thresholdMs`. */
-export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void, everyMs = periodsMs.usual) {
+export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void, pace: Pace = "usual") {
+  const everyMs = periodsMs[pace];
   let expectedMs = performance.now() + everyMs;
   let worstLagMs = 0;
   let recentLagMs = 0;
@@ -40,12 +57,11 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
     if (lagMs >= thresholdMs) report(lagMs);
   }, everyMs);
 
-  const probeScript = scriptText("run/scripts/lag-probe.cjs");
-  const probe = new Worker(probeScript, { eval: true, workerData: everyMs, stdout: true, stderr: true });
-  probe.unref();
-  probe.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
+  const { value: probe, release } = probes[pace]();
+  const onRing = (rangAt: bigint): void => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt)));
   // If the thread fails, `p99Ms` falls back to the timer's delays, which can only overstate the lag.
-  probe.on("error", () => rings.reset());
+  const onError = (): void => rings.reset();
+  probe.on("message", onRing).on("error", onError).unref();
 
   return {
     /** The longest delay seen so far, in milliseconds. */
@@ -67,7 +83,8 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
     },
     stop: () => {
       clearInterval(timer);
-      void probe.terminate();
+      probe.off("message", onRing).off("error", onError);
+      void release();
     },
   };
 }
@@ -84,7 +101,7 @@ export function recordLag(record: (record: OtherRecord) => void, loadRests = fal
   const lag = startLagMonitor(
     lagThresholdMs,
     (lagMs) => recordLagEvent({ lag_ms: Math.round(lagMs) }),
-    loadRests ? periodsMs.resting : periodsMs.usual,
+    loadRests ? "resting" : "usual",
   );
 
   const throttledBefore = readThrottling();
