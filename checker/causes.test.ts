@@ -47,6 +47,16 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
   "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /free memory/],
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
   "unexplained-end": [endingBy("unexplained-end"), /n1 exited/, /last words/],
+  "unjudged-violation": [
+    {
+      events: [
+        ...wholeRun({ operations: 240 }).events.filter((event) => event.type !== "phase" || event.phase !== "end"),
+        noting("live-violation", { key: null, message: "The replicas differ." }, 2 * endNs),
+      ],
+    },
+    /killed after a check saw this: The replicas differ/,
+    /repeat the run/,
+  ],
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
   "state-not-reset": [
     {

@@ -31,6 +31,12 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
       reasons.push(reasonWithEvidence("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
 
+  const [unjudged] = reachedEnd(run) ? [] : runnerEvents(run.history.others, "live-violation");
+  if (unjudged !== undefined)
+    reasons.push(
+      unknownReason("unjudged-violation", `the run was killed after a check saw this: ${unjudged.detail.message}`),
+    );
+
   // If Minos itself was killed, it could not record a reason. The history then just lacks its `end` event.
   if (run.mode === "run" && !reachedEnd(run) && reasons.length === 0)
     reasons.push({ code: "interrupted", message: "the history ends in mid-run" });

@@ -95,6 +95,14 @@ const standardCauses = {
       "minos logs --errors shows the node's last words; if it has hit its memory limit without a leak, raise that " +
       "limit; dmesg shows whether the kernel's OOM killer has sent a SIGKILL",
   },
+  "unjudged-violation": {
+    owner: "system",
+    code: "interrupted",
+    meaning:
+      "A check saw a violation while the run went on, but the run's process was killed before its verdict. The history " +
+      "alone can neither confirm that violation nor excuse it.",
+    advice: "repeat the run with minos run --plan; dmesg shows whether the kernel's OOM killer has ended the process",
+  },
   "call-interrupted": {
     owner: "setup",
     code: "infrastructure",
