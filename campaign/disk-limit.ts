@@ -81,7 +81,8 @@ const removers = {
   // `minos report --edn` writes this file again.
   edn: (folder: string) => remove(runDirectoryAt(folder).ednFile),
   logs(folder: string) {
-    const note = `minos: this log was removed to stay within ${limitVariable}; report.html has the nodes' main lines\n`;
+    const rest = existsSync(runDirectoryAt(folder).reportFile) ? "; report.html has the nodes' main lines" : "";
+    const note = `minos: this log was removed to stay within ${limitVariable}${rest}\n`;
     for (const log of storedLogsOf(runDirectoryAt(folder))) {
       orElse(undefined, () => writeAtomically(log, note, { durable: false }));
       if (log.endsWith(logFile)) remove(join(log, "..", logTimesFile));

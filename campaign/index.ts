@@ -1,5 +1,7 @@
 // Everything that consists of many runs: campaigns, hunts, shrinking and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
+export { lagEveryMs, type AboutRun, type FromHost, type ToHost } from "./batch/host-messages.js";
+export { keepHosts } from "./batch/hosts.js";
 export {
   classesOf,
   isOnlySmall,

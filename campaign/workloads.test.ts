@@ -22,7 +22,6 @@ describe.each(names.slice(0, cases(names.length, 3)))("%s", (name) => {
     expect(verdict).toMatchObject({ valid: true, unknown: [] });
     expect(plan.on).toBe("simulation");
 
-    expect(run.workload?.load.droppedArrivals?.() ?? 0).toBeGreaterThanOrEqual(0);
     if (own !== null) expect(own).toMatchObject({ valid: true, unknown: [] });
     const threads = new Map<number, Set<string | null>>();
     for (const event of run.events)

@@ -29,6 +29,7 @@ export { endOf, nodeOf, seconds, secondsOf, withMoments, type Clock } from "./ex
 export { CertificateMismatch } from "./common/certificate.js";
 export {
   copyOfRun,
+  finishedRun,
   growingRun,
   listsOf,
   packedRunOf,
@@ -55,7 +56,7 @@ export * from "./common/judge-input.js";
 export * from "./strength/measure.js";
 export { runnerStrain } from "./strength/test-strength.js";
 export { circumstancesIn, findingsOf, resultsIn, testedInFindings } from "./findings.js";
-export { judge, type JudgeInput } from "./judge.js";
+export { judge, runToJudge, type JudgeInput } from "./judge.js";
 export {
   inOrderOfCall,
   keysIn,

@@ -121,15 +121,8 @@ export function judge(input: JudgeInput): Verdict {
   const whyMissing = whyExtensionIsMissing(history.others);
   if (whyMissing !== null) return notJudged(unknownReason("missing-extension", whyMissing), observed);
 
-  const consistency = observed.consistency ?? promisedConsistencyIn(history.others);
-  const facts = withoutRefusingNodes({ ...observed, consistency, history, faults: faultSpans(history.others) });
-  const logs = decidedLogsOf(facts);
-  const excuses = [
-    ...excusesOfOldState(history.others),
-    ...(observed.excuses ?? []),
-    ...recordedExcuses(history.others),
-  ];
-  const run: PackedRun = { ...facts, logs, excuses, isUnsettled: endsUnsettled(history) };
+  const { run, logs } = runToJudge(observed, history);
+  const { consistency } = run;
   const isRun = run.mode === "run";
   // A run may have checkers that its user wrote. So the run's data is frozen, which keeps one checker from changing the
   // data that the next one gets.
@@ -226,6 +219,20 @@ export function judge(input: JudgeInput): Verdict {
     counts: countOutcomes(history),
     errors: countErrors(history),
   };
+}
+
+/** Adds to what is known of a run all that its checkers take from its events. */
+export function runToJudge(observed: Omit<Observed, "events">, history: History) {
+  const consistency = observed.consistency ?? promisedConsistencyIn(history.others);
+  const facts = withoutRefusingNodes({ ...observed, consistency, history, faults: faultSpans(history.others) });
+  const logs = decidedLogsOf(facts);
+  const excuses = [
+    ...excusesOfOldState(history.others),
+    ...(observed.excuses ?? []),
+    ...recordedExcuses(history.others),
+  ];
+  const run: PackedRun = { ...facts, logs, excuses, isUnsettled: endsUnsettled(history) };
+  return { run, logs };
 }
 
 /** Among equally bad violations, that of the earliest trial comes first, because the others may only follow from it. */

@@ -4,7 +4,8 @@ import { join, relative } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { folderWith } from "./testing/perform.js";
 
-const recordsItsArguments = `require("node:fs").appendFileSync("runs.jsonl", JSON.stringify(process.argv) + "\\n");
+const recordsItsArguments = `if (process.argv[2] !== "run") process.exit(0);
+require("node:fs").appendFileSync("runs.jsonl", JSON.stringify(process.argv) + "\\n");
 console.log(JSON.stringify({ valid: true }));`;
 
 test("all runs of all hunts in one system get the same memory of crash points, and the user's options", async () => {

@@ -37,10 +37,13 @@ const underWay = new Set<AbortController>();
  * LeftAtOnce as an uncaught error, which process.ts handles. The status line is cleared when the work ends.
  */
 export async function interruptible<T>(
-  { err, status }: Pick<Terminal, "err" | "status">,
+  { err, status, hosted }: Pick<Terminal, "err" | "status" | "hosted">,
   notice: string | null,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  // The signals of a host's process are not those of one run.
+  if (hosted !== undefined) return work(hosted.signal);
+
   const controller = new AbortController();
   // A large cluster makes many calls to Docker at once, and each one listens to the signal.
   setMaxListeners(0, controller.signal);

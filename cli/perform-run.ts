@@ -10,7 +10,8 @@ import {
   progressLine,
   readStoredHistory,
   runWith,
-  type EndedRun,
+  judgeHere,
+  type Judging,
   type ExitCode,
   type Plan,
   type Run,
@@ -23,9 +24,6 @@ import {
 } from "../run/index.js";
 import {
   leftoverNotes,
-  controlLine,
-  nextCommandsOf,
-  rerunLine,
   shrinkCommandOf,
   sourceOf,
   systemLabelOf,
@@ -39,6 +37,7 @@ import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible, keepResultFromSignals } from "./interrupt.js";
 import { folded, labelled, wrappedFor, wrappingResults } from "./labelled.js";
+import { offeredCommands } from "./offered-commands.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -50,7 +49,7 @@ const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
  * A user who presses Ctrl-C during a long check wants to end that check. A batch, however, sends the signal to all of its
  * runs and waits for their verdicts. One that is being judged just then would lose all its trials.
  */
-const aroundJudging: typeof endedBySignals = isChildOfBatch ? async (work) => work() : endedBySignals;
+export const judgingInBatch: Judging = { around: async (work) => work(), isOfBatch: true };
 
 /** How a run tells of its course. */
 interface Notes extends Required<Omit<RunObserver, "progress">> {
@@ -77,14 +76,16 @@ export function briefNotesTo(terminal: Terminal): Notes {
 
 function observerFor(terminal: Terminal, heartbeat: Heartbeat, { progressEveryMs, ...notes }: Notes): RunObserver {
   let lastLineMs = performance.now();
+  const isOfBatch = isChildOfBatch || terminal.hosted !== undefined;
   let faultsAtHeartbeat: number | null = null;
   return {
     ...notes,
     progress: (progress) => {
-      if (isChildOfBatch && progress.phase !== "boot" && progress.faultsConfirmed !== faultsAtHeartbeat) {
+      if (isOfBatch && progress.phase !== "boot" && progress.faultsConfirmed !== faultsAtHeartbeat) {
         faultsAtHeartbeat = progress.faultsConfirmed;
         // Without a callback, sending to a parent that is gone would raise an unhandled error.
-        process.send?.(heartbeat, () => undefined);
+        if (terminal.hosted === undefined) process.send?.(heartbeat, () => undefined);
+        else terminal.hosted.heartbeat(heartbeat);
       }
 
       const line = progressLine(progress);
@@ -126,15 +127,21 @@ export async function performRun(
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
 
-    // `provenance` says where each option of the plan came from, so that the command for a rerun repeats only the
-    // options that the user has given. `memory` is the file of --crash-point-file.
-    const { plan, provenance, freezeForMs = null, memory = null } = prepared;
-    const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
-    const next = async (ended: EndedRun) =>
-      nextCommandsOf(plan, ended, ended.verdict.valid === false ? await controlLine(plan, provenance) : undefined);
+    // `memory` is the file of --crash-point-file.
+    const { provenance, freezeForMs = null, memory = null } = prepared;
     const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs), notes);
-    const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun, next };
-    const result = await runWith(aroundJudging, prepared, options);
+    const options = {
+      results: resultsFolder,
+      signal,
+      observer,
+      freezeForMs,
+      memory,
+      provenance,
+      ...offeredCommands(prepared, prepared.rerun),
+    };
+    const { hosted } = terminal;
+    const judge = hosted?.judge ?? judgeHere(isChildOfBatch ? judgingInBatch : { around: endedBySignals });
+    const result = await runWith({ judge, isShared: hosted !== undefined }, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a
     // result.
     await handlePendingSignals();

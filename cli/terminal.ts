@@ -10,6 +10,7 @@ import { createColors } from "picocolors";
 import type { Results } from "../campaign/index.js";
 import { masked, maskedValue } from "../history/index.js";
 import { asTyped, combineExitCodes, minosCommand } from "../run/index.js";
+import type { HostedRun } from "./host/hosted-run.js";
 import { Output } from "./output.js";
 import { visible, visibleWithColors, withoutWorkflowCommands } from "./visible.js";
 
@@ -19,6 +20,8 @@ export interface Terminal {
   /** Whether --json was given. */
   readonly json: boolean;
   readonly colors: Colors;
+  /** Present if the command shares the process of a host with others. */
+  readonly hosted?: HostedRun;
   /** True when standard error is a terminal that can redraw a line. */
   readonly live: boolean;
   /** Prints a line of the result for people. Does nothing with --json. */
@@ -56,6 +59,8 @@ export interface CommandTerminal extends Terminal {
 export interface TerminalOptions {
   readonly environment?: NodeJS.ProcessEnv;
   readonly output?: Output;
+  /** Takes the lines for standard error in its place. */
+  readonly writeError?: (text: string) => unknown;
   /** Returns the command with which the user has called Minos. Default: `minosCommand`. */
   readonly called?: () => string;
 }
@@ -71,6 +76,7 @@ const eraseLine = "\r\u001B[2K";
 
 export function createTerminal(json: boolean, options: TerminalOptions = {}): CommandTerminal {
   const { environment = process.env, output = new Output(), called = minosCommand } = options;
+  const { writeError = (text: string) => process.stderr.write(text) } = options;
   const live = process.stderr.isTTY && environment.TERM !== "dumb" && environment.CI === undefined;
 
   let isStatusDrawn = false;
@@ -112,7 +118,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
       clearStatus();
       // A line that begins with "::" is an annotation for GitHub. People read it on other machines, so the commands in
       // it are not rewritten for this one.
-      process.stderr.write(`${sanitized(text.startsWith("::") ? text : forPeople(text))}\n`);
+      writeError(`${sanitized(text.startsWith("::") ? text : forPeople(text))}\n`);
     },
     status(text) {
       if (!live) return;

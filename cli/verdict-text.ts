@@ -1,5 +1,6 @@
 // Formats a verdict in detail, for `minos check`, `minos replay` and --explain, and as the document of --json.
 // run-end.ts has the shorter form with which a run ends.
+import { existsSync } from "node:fs";
 import { installedSelfTest, type Run } from "../run/index.js";
 import { plural, installedExtensions } from "../common/index.js";
 import { describeMeasure, setupWarningsOf, type MeasureBound, type MeasureId, type Verdict } from "../checker/index.js";
@@ -152,7 +153,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     ...(isolation === undefined ? {} : { level: isolation.level, levels: isolation.levels }),
     seed,
     directory: directory.path,
-    report: directory.reportFile,
+    ...(existsSync(directory.reportFile) && { report: directory.reportFile }),
     history: directory.historyFile,
     images: result.images,
     boot_ms: Math.round(result.bootMs),

@@ -60,6 +60,7 @@ export { gunzipIfPacked, openSource } from "./open-source.js";
 export * from "./recorder.js";
 export * from "./harmless-values.js";
 export { maskedEvent } from "./masked-event.js";
+export * from "./known-secrets.js";
 export * from "./secrets.js";
 export * from "./secrets-in-files.js";
 export * from "./stand-ins.js";

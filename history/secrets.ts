@@ -50,7 +50,7 @@ export const credentialForms: readonly RegExp[] = [
   String.raw`((?:authorization|password|cookie|api-key|\bx-[\w-]{0,32}${secretWord}): ?(?:(?:bearer|basic|token) )?|\bbearer )(?!(?:bearer|basic|token) )${credential}`,
 ].map((source) => new RegExp(source, "gi"));
 
-interface HiddenValue {
+export interface HiddenValue {
   /** The sources of the regular expressions that find the value in a text. */
   readonly patterns: Set<string>;
   /** The name under which the value was found, such as `DB_PASS`. */
@@ -127,6 +127,13 @@ export function hide(value: string, before: string, shown = "***"): void {
   // If the value is registered twice, a placeholder wins over the stars.
   if (entry.shown === "***") entry.shown = shown;
   hiddenSecrets.set(value, entry);
+  anyHiddenValue = null;
+}
+
+/** Registers a secret as another process has registered it. */
+export function hideAsKnown(value: string, entry: HiddenValue): void {
+  const patterns = entry.patterns.union(hiddenSecrets.get(value)?.patterns ?? new Set<string>());
+  hiddenSecrets.set(value, { ...entry, patterns });
   anyHiddenValue = null;
 }
 

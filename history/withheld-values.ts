@@ -67,14 +67,24 @@ function printedSecretsIn(text: string): readonly string[] {
 /** The values that `withholdLoggedSecrets` has registered. A server may log a new token with each request. */
 export const loggedSecrets = new Set<string>();
 const maxLoggedSecrets = 100;
+/** A log may add this many beyond that limit, because the logs of other runs in this process may have used it up. */
+const minSecretsOfLog = 10;
 
-/** Withholds the secrets that a log shows with their names, because a later line may show them without. */
-export function withholdLoggedSecrets(text: string): void {
-  if (loggedSecrets.size >= maxLoggedSecrets) return;
+/** Whether the logs of further runs would have fewer of their secrets withheld than in a new process. */
+export const hasManyLoggedSecrets = (): boolean => loggedSecrets.size >= maxLoggedSecrets / 2;
+
+/**
+ * Withholds the secrets that a log shows with their names, because a later line may show them without. `ofLog` collects
+ * those of one log.
+ */
+export function withholdLoggedSecrets(text: string, ofLog = loggedSecrets): void {
+  const isFull = (): boolean => loggedSecrets.size >= maxLoggedSecrets && ofLog.size >= minSecretsOfLog;
+  if (isFull()) return;
 
   for (const value of printedSecretsIn(text)) {
-    if (loggedSecrets.has(value) || loggedSecrets.size >= maxLoggedSecrets) continue;
+    if (loggedSecrets.has(value) || isFull()) continue;
     loggedSecrets.add(value);
+    ofLog.add(value);
     withholdRecognised(value);
   }
 }

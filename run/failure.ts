@@ -32,6 +32,15 @@ export interface Failure {
   readonly hint: string | null;
 }
 
+/** An error of another process of Minos, which that process has classified. */
+export class ReportedFailure extends Error {
+  override readonly name = "ReportedFailure";
+
+  constructor(readonly failure: Failure) {
+    super(failure.message);
+  }
+}
+
 /** The reason for which a run without a verdict is a suspect, or null if it is none. `message` describes the error. */
 export function suspicionOfError(error: unknown, message: string): UnknownReason | null {
   if (!(error instanceof EndedAtBoot)) return null;
@@ -62,6 +71,8 @@ function systemErrorCodeOf(error: unknown): string {
 
 /** Classifies anything that was thrown. */
 export function failureOf(error: unknown): Failure {
+  if (error instanceof ReportedFailure) return error.failure;
+
   const message = messageOf(error);
   if (error instanceof UsageError) return failure("usage", message, error.hint);
   if (error instanceof InputTooLarge) return failure("usage", message);

@@ -7,6 +7,11 @@ import type { PreparedTest } from "./prepare/test.js";
 /** A parent that wants heartbeats gives its own pid to the child in this environment variable. */
 export const batchVariable = "MINOS_BATCH_PID";
 
+/** The first argument of a host (campaign/batch/hosts.ts). The second is the pid of its parent, by which a resume knows it. */
+export const hostCommand = "host-runs";
+/** The first argument of a process that judges the runs of a host. */
+export const judgeCommand = "judge-runs";
+
 export interface Heartbeat {
   /** If the run neither ends nor sends another heartbeat within this time, it has exceeded all of its own limits. */
   readonly stuckAfterMs: number;

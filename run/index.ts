@@ -50,7 +50,7 @@ export {
   workloadOptionsOf,
 } from "./prepare/prepare.js";
 export { readThrottling } from "./execute/real/throttling.js";
-export { batchVariable, heartbeatOf, isHeartbeat, type Heartbeat } from "./heartbeat.js";
+export { batchVariable, heartbeatOf, hostCommand, isHeartbeat, judgeCommand, type Heartbeat } from "./heartbeat.js";
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { interimNote } from "./execute/observer.js";
 export { frozenNote } from "./execute/real/freeze.js";
@@ -75,9 +75,12 @@ export type { CompleteTest, Load, PreparedTest, Test } from "./prepare/test.js";
 export type { TriedKind, Reached, ReachedRequest } from "./judge/reached.js";
 export { forgetStates, sizeNames, sizesOf, type Sizes } from "./judge/states.js";
 export { afterFirstWrite } from "./prepare/prepare.js";
+export { judgeHere, judgeRun, type Judge, type JudgedFiles, type JudgedRun, type Judging } from "./judge/judge-run.js";
+export { portableRecord, restoredRecord, type PortableRecord } from "./judge/portable-record.js";
+export { startLagMonitor } from "./execute/real/lag-monitor.js";
 export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";
-export { failure, failureOf, suspicionOfError, type Failure } from "./failure.js";
+export { failure, failureOf, ReportedFailure, suspicionOfError, type Failure } from "./failure.js";
 export { maskLogs, storedLogsOf } from "./stored-runs/mask-logs.js";
 export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isOnlyLate, isRepeated } from "./judge/broken-connections.js";

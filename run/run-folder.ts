@@ -5,6 +5,7 @@ import { FileSink, type Recorder } from "../history/index.js";
 import { PackedHistory } from "../reports/index.js";
 import { noteRoutine } from "./progress.js";
 import { describeEnvironment, type Environment } from "./environment.js";
+import type { JudgedFiles } from "./judge/judge-run.js";
 import type { RunInput } from "./run-options.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
@@ -22,8 +23,18 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
   return `${timestamp}-${seed.toString(36)}-${process.pid.toString(36)}`;
 }
 
+let lastStartMs = 0;
+
+/** The runs of one process may have the same seed, so only their times keep their ids apart. */
+function uniqueStartTime(): Date {
+  const nowMs = Date.now();
+  const isTaken = nowMs <= lastStartMs && lastStartMs - nowMs < 1_000;
+  lastStartMs = isTaken ? lastStartMs + 1 : nowMs;
+  return new Date(lastStartMs);
+}
+
 export class RunFolder {
-  readonly startedAt = new Date();
+  readonly startedAt = uniqueStartTime();
   readonly directory: RunDirectory;
   readonly id: string;
   /** The content of environment.json, which is written again after the boot and when the load begins. */
@@ -33,22 +44,33 @@ export class RunFolder {
   /** The history so far, in the form that the report needs. Null unless `packWhileRecording` was called. */
   packed: PackedHistory | null = null;
 
-  /** Creates the folder, and writes the plan into it before anything starts. */
-  constructor(private readonly input: RunInput) {
+  /**
+   * Creates the folder, and writes the plan into it before anything starts. If other runs share the process, their
+   * clients must not wait for the disk or for this run's report, so the folder syncs nothing and packs nothing.
+   */
+  constructor(
+    private readonly input: RunInput,
+    private readonly sharesProcess = false,
+  ) {
     const { plan, results, provenance } = input;
     this.directory = createRunDirectory(results, plan.name, this.startedAt);
     this.id = runIdOf(this.directory, plan.seed);
     this.environment = describeEnvironment(input, null, provenance);
 
-    writeJson(this.directory.planFile, plan);
-    writeJson(this.directory.environmentFile, this.environment);
+    writeJson(this.directory.planFile, plan, { durable: !sharesProcess });
+    writeJson(this.directory.environmentFile, this.environment, { durable: !sharesProcess });
+  }
+
+  get judgedFiles(): JudgedFiles {
+    const { directory, environment, sink, packed } = this;
+    return { directory, environment, historySha256: sink?.hasFailed === false ? sink.sha256() : null, packed };
   }
 
   /** Stores what the cluster reports of its boot, and tells the user. */
   booted(report: BootReport): void {
     const { plan, observer, provenance } = this.input;
     this.environment = describeEnvironment(this.input, report, provenance);
-    writeJson(this.directory.environmentFile, this.environment);
+    writeJson(this.directory.environmentFile, this.environment, { durable: !this.sharesProcess });
 
     const { started = plural(plan.nodes, "node"), nodes_run_in: image, settings, rights, keys } = report.details;
     noteRoutine(observer, `${started} up in ${(report.bootMs / 1000).toFixed(1)} s`);
@@ -69,6 +91,8 @@ export class RunFolder {
 
   /** Packs the operations for the report while they come, so that the report is ready soon after a long run. */
   packWhileRecording(recorder: Recorder): void {
+    if (this.sharesProcess) return;
+
     const packed = new PackedHistory(recorder.history);
     this.packed = packed;
 

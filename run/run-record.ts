@@ -17,7 +17,7 @@ export interface RunRecord {
   /** The time at which the history ended, on the clock of its events. */
   readonly endedNs: TimeNs;
   /** The workload as it ran, with the keys that it used. Null if the run ended before its load was made. */
-  readonly workload: WorkloadRun | null;
+  readonly workload: WorkloadRecord | null;
 
   /** How long the cluster took to start. */
   readonly bootMs: number;
@@ -74,6 +74,10 @@ export interface RunRecord {
   readonly diskFull: string | null;
   /** What was saved of the nodes, if a violation froze the cluster. */
   readonly frozen: FrozenReport | null;
+}
+
+export interface WorkloadRecord extends Pick<WorkloadRun, "keys" | "setup"> {
+  readonly parts?: readonly WorkloadRecord[] | undefined;
 }
 
 /** Why a run ended early. Unless the run has a violation, its verdict is unknown. */

@@ -18,9 +18,9 @@ import { explainBootFailure } from "./failure.js";
 import type { FrozenReport } from "./frozen-report.js";
 import { untilInterrupted } from "./interrupt.js";
 import type { Coverage } from "./judge/coverage.js";
-import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
+import { judgeHere, type Judge } from "./judge/judge-run.js";
 import { withKnownEnd, withLoggedTimes } from "./judge/known-bugs.js";
-import { reachedBy, type Reached } from "./judge/reached.js";
+import type { Reached } from "./judge/reached.js";
 import { memoryFor, sizesOf, type Sizes } from "./judge/states.js";
 import { measureMachineLoad } from "./machine-load.js";
 import { clusterOptionsOf } from "./prepare/cluster-options.js";
@@ -90,17 +90,20 @@ export interface Run {
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
   // The caller's code may pass secrets from the environment to its nodes.
   withholdEnvironment(process.env);
-  return runWith(async (work) => work(), test, options);
+  return runWith({ judge: judgeHere({ around: async (work) => work() }) }, test, options);
 }
 
-/** `run` for a caller that owns the process. Its `aroundJudging` can let a signal end a long check. */
-export async function runWith(
-  aroundJudging: AroundJudging,
-  test: Test | PreparedTest,
-  options: RunOptions,
-): Promise<Run> {
+/** What the owner of a process decides for a run in it. */
+export interface RunProcess {
+  readonly judge: Judge;
+  /** Whether the process is a host, which makes many runs side by side. */
+  readonly isShared?: boolean;
+}
+
+/** `run` for a caller that owns the process. */
+export async function runWith(where: RunProcess, test: Test | PreparedTest, options: RunOptions): Promise<Run> {
   if (options.signal === undefined) {
-    return untilInterrupted((signal) => runWith(aroundJudging, test, { ...options, signal }));
+    return untilInterrupted((signal) => runWith(where, test, { ...options, signal }));
   }
 
   const completeOptions: Required<RunOptions> = {
@@ -119,11 +122,11 @@ export async function runWith(
 
   const prepared = isPrepared(test) ? withKindsLoaded(test) : await prepare(test);
   const input: RunInput = { ...prepared, system: atSpeed(prepared.system, prepared.plan), ...completeOptions };
-  if (input.on.isVirtual === true) return executeAndJudge(input, aroundJudging);
+  if (input.on.isVirtual === true) return executeAndJudge(input, where);
 
   const restoreInlining = limitInlining(input.plan);
   const restoreSlack = widenTimerSlack(input.plan);
-  return executeAndJudge(input, aroundJudging).finally(restoreInlining).finally(restoreSlack);
+  return executeAndJudge(input, where).finally(restoreInlining).finally(restoreSlack);
 }
 
 /** A note may quote a node or a client, and CI keeps what a job has printed. */
@@ -133,9 +136,9 @@ const withMaskedNotes = (observer: RunObserver): RunObserver => ({
   progress: (progress) => observer.progress(progress),
 });
 
-async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): Promise<Run> {
+async function executeAndJudge(input: RunInput, where: RunProcess): Promise<Run> {
   const { plan, system, on, observer } = input;
-  const folder = new RunFolder(input);
+  const folder = new RunFolder(input, where.isShared);
   const { directory } = folder;
   for (const note of on.notes ?? []) observer.note(note);
   noteRoutine(observer, `run ${folder.id} in ${directory.path}`);
@@ -164,8 +167,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const zeroMs = folder.environment.clock_zero_unix_ms ?? null;
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
-  const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
-  const { verdict, summary, coverage, story, notes, storyParts } = judged;
+  const judged = await where.judge({ ...input, bugs }, folder.judgedFiles, record);
+  const { verdict, summary, coverage, reached, story, notes, storyParts } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -195,7 +198,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
-    reached: reachedBy({ verdict, record, systemChecker: system.checker?.name }, plan.workload.name),
+    reached,
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -2,17 +2,19 @@
 //
 //   for await (const [request, summary] of batch(requests, { workers: 4, signal })) …
 //
-// A run that keeps its files gets a process (`process.ts`), and any other goes to a worker thread (`threads.ts`).
+// A run that keeps its files is made in another process (`process.ts`), and any other goes to a worker thread (`threads.ts`).
 import { setMaxListeners } from "node:events";
+import { keepHosts } from "./hosts.js";
+import type { ProcessOptions } from "./minos-process.js";
 import { fixedParallel, type Parallel } from "./parallel.js";
-import { runInProcess, type ProcessOptions, type ProcessRequest } from "./process.js";
+import { runInProcess, type ProcessRequest } from "./process.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads, type ThreadRequest } from "./threads.js";
 import { reportSetupWarnings } from "./setup-warnings.js";
 import { requireFullLoad } from "./shed-load.js";
 
 /**
- * One run to make. With `args` it is a `minos run` in a process of its own, and keeps its files. With a `plan` it goes
+ * One run to make. With `args` it is a `minos run` in another process, and keeps its files. With a `plan` it goes
  * to a thread, and keeps nothing. A caller may add fields of its own, because the request comes back with its summary.
  */
 export type RunRequest = ProcessRequest | ThreadRequest;
@@ -31,9 +33,9 @@ export interface BatchOptions<O> {
   readonly mayShedLoad?: boolean;
   /** The file of the `minos` program. Default: the built one. */
   readonly executable?: ProcessOptions["executable"];
-  /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
+  /** Called when a run starts. `pid` is that of its host or its own process, or null if it runs in a thread. */
   onStart?(request: O, pid: number | null): void;
-  /** Called with each line that a run in a process of its own prints on standard error, such as its progress. */
+  /** Called with each line that a run in another process prints on standard error, such as its progress. */
   onLine?(request: O, line: string): void;
 }
 
@@ -59,6 +61,7 @@ export async function* batch<O extends RunRequest>(
   // Each run under way listens to the signal, so turn off the warning of Node.js about many listeners.
   setMaxListeners(0, signal);
   const threads = new Threads(signal, hangMs);
+  const hosts = keepHosts();
 
   const booting = new Set<O>();
   const needingMachine = new Set<O>();
@@ -118,6 +121,7 @@ export async function* batch<O extends RunRequest>(
     await Promise.all(underWay);
     parallel.note?.({ underWay: 0, booting: 0, wantsMore: false });
     await threads.close();
+    await hosts.release();
   }
 
   /** Counts a run as under way until it settles, and then queues it for the loop. */

@@ -3,13 +3,10 @@ import { afterInterruptionMs, ProcessDeadline } from "./process-deadline.js";
 
 test("a run that outlasts an interruption is killed, even if a later heartbeat asks for more time", () => {
   vi.useFakeTimers();
-  const kill = vi.spyOn(process, "kill").mockReturnValue(true);
-  onTestFinished(() => {
-    kill.mockRestore();
-    vi.useRealTimers();
-  });
+  onTestFinished(() => void vi.useRealTimers());
+  const kill = vi.fn<ProcessDeadline["send"]>();
   const deadline = new ProcessDeadline();
-  deadline.pid = 4_000_000;
+  deadline.send = kill;
 
   deadline.interrupt();
   deadline.renew(10 * afterInterruptionMs);
@@ -17,5 +14,5 @@ test("a run that outlasts an interruption is killed, even if a later heartbeat a
   expect(kill).not.toHaveBeenCalled();
 
   vi.advanceTimersByTime(1);
-  expect(kill).toHaveBeenCalledWith(deadline.pid, "SIGKILL");
+  expect(kill).toHaveBeenCalledWith("SIGKILL");
 });

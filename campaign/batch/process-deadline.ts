@@ -2,7 +2,6 @@
 //
 // The process first gets the signal of Ctrl-C. If it can still act, it then heals its faults and judges its history so
 // far, so a violation is not lost. Only if that does not end it either, it is killed.
-import { sendSignal } from "../../cluster/index.js";
 import { longestTimerMs } from "./threads.js";
 
 /** After the first signal, the process gets this share of its time limit once more. */
@@ -18,8 +17,8 @@ export interface CutOff {
 }
 
 export class ProcessDeadline {
-  /** The id of the process, once it has started. */
-  pid: number | null = null;
+  /** Sends a signal to the process, once that has started. */
+  send: (signal: "SIGINT" | "SIGKILL") => unknown = () => undefined;
   /** The latest time limit. Null until the process has had one. */
   limitMs: number | null = null;
   hasPassed = false;
@@ -33,18 +32,17 @@ export class ProcessDeadline {
 
   /** Ends the process at these times. No heartbeat postpones them. */
   cutOffAt({ interruptAtMs, killAtMs }: CutOff): void {
-    const { pid } = this;
     const leftMs = interruptAtMs - performance.now();
-    if (pid === null || leftMs > longestTimerMs) return;
+    if (leftMs > longestTimerMs) return;
 
     this.#cutOffTimer = setTimeout(
       () => {
         this.isCutOff = true;
         // A second signal would make the process quit without a verdict.
-        if (!this.hasPassed && !this.#isInterrupted) sendSignal({ pid }, "SIGINT");
+        if (!this.hasPassed && !this.#isInterrupted) this.send("SIGINT");
         this.#isInterrupted = true;
         if (!this.hasPassed) clearTimeout(this.#timer);
-        this.#cutOffTimer = setTimeout(() => sendSignal({ pid }, "SIGKILL"), killAtMs - interruptAtMs);
+        this.#cutOffTimer = setTimeout(() => this.send("SIGKILL"), killAtMs - interruptAtMs);
       },
       Math.max(0, leftMs),
     );
@@ -52,19 +50,18 @@ export class ProcessDeadline {
 
   /** Lets a new time limit count from now, unless the process has already been told to end. */
   renew(limitMs: number): void {
-    const { pid } = this;
     if (this.hasPassed) return;
 
     this.limitMs = limitMs;
     if (this.#isInterrupted) return;
 
     clearTimeout(this.#timer);
-    if (pid === null || limitMs > longestTimerMs) return;
+    if (limitMs > longestTimerMs) return;
 
     this.#timer = setTimeout(() => {
       this.hasPassed = true;
-      sendSignal({ pid }, "SIGINT");
-      this.#timer = setTimeout(() => sendSignal({ pid }, "SIGKILL"), shareForCleanEnd * limitMs);
+      this.send("SIGINT");
+      this.#timer = setTimeout(() => this.send("SIGKILL"), shareForCleanEnd * limitMs);
     }, limitMs);
   }
 
@@ -73,14 +70,11 @@ export class ProcessDeadline {
    * user may have given it hours.
    */
   interrupt(): void {
-    const { pid } = this;
-    if (pid === null) return;
-
     this.#isInterrupted = true;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.hasOutlastedInterruption = true;
-      sendSignal({ pid }, "SIGKILL");
+      this.send("SIGKILL");
     }, afterInterruptionMs);
   }
 

@@ -1,135 +1,72 @@
-// Makes a run as `minos run --json` in a process of its own, so that its garbage collection, its checker or its crash
-// cannot disturb other runs. The JSON that the process prints becomes the run's summary.
-import { spawn } from "node:child_process";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { formatDuration, packageInfo } from "../../common/index.js";
-import {
-  batchVariable,
-  exitCodeOf,
-  exitCodes,
-  isHeartbeat,
-  type Heartbeat,
-  parsedJson,
-  type ExitCode,
-} from "../../run/index.js";
-import { suspicionOf, withLogTail, type RunSummary } from "./run-summary.js";
+// Makes a run as `minos run --json` outside of this process: in a host (hosts.ts), or else in a process of its own. The
+// JSON that the command prints becomes the run's summary.
+import { sendSignal } from "../../cluster/index.js";
+import { formatDuration } from "../../common/index.js";
+import { exitCodeOf, exitCodes, type ExitCode, type Heartbeat } from "../../run/index.js";
+import { keepHosts, startInHost } from "./hosts.js";
+import { removeLeftovers, runMinosCommand, type CommandResult, type ProcessOptions } from "./minos-process.js";
 import { afterInterruptionMs, ProcessDeadline, type CutOff } from "./process-deadline.js";
+import { suspicionOf, withLogTail, type RunSummary } from "./run-summary.js";
 
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly args: readonly string[];
+  /** If set, the run is offered to a host. That does not pay for a single run. */
+  readonly mayShareProcess?: boolean;
   /** When the run must end, even if it is still within its own limits. Default: never. */
   readonly cutOff?: CutOff;
   /** If set, its batch starts no further run until this one has ended. */
   readonly needsMachine?: boolean;
 }
 
-export interface ProcessOptions {
-  /** The script of the `minos` command, which then gets this process's Node.js flags. Default: the one in `dist/`. */
-  readonly executable?: string | undefined;
-  readonly signal?: AbortSignal;
-  /** Called with the id of the process when it has started. */
-  onStart?(pid: number): void;
-  /** Called when the cluster of a run has booted, and again after each fault. */
-  onHeartbeat?(heartbeat: Heartbeat): void;
-  /** Receives each line that the command prints on standard error, such as its progress. */
-  onLine?(line: string): void;
-}
-
-/** How the process of a `minos` command has ended, and what it has printed. */
-interface CommandResult {
-  /** The exit code, or null if the process did not start or a signal ended it. */
-  readonly code: number | null;
-  /** The signal that ended the process. */
-  readonly signal?: NodeJS.Signals | null;
-  /** The JSON that the process printed, or null if it printed none. */
-  readonly document: Partial<RunSummary> | null;
-  readonly stderrTail: string;
-}
-
-/** How many characters of the end of stderr are kept. */
-const tailLength = 4000;
 /** The signals that a person or the kernel sends. A process that crashes by itself ends with SIGABRT or SIGSEGV. */
 const signalsFromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
-/** Runs a command of `minos` with `--json`, and never rejects. `options.signal` ends the command as Ctrl-C does. */
-export function runMinosCommand(args: readonly string[], options: ProcessOptions): Promise<CommandResult> {
-  const { executable, signal, onStart, onHeartbeat, onLine } = options;
-  // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
-  const nodeArgs =
-    executable === undefined
-      ? [join(packageInfo().root, "dist", "cli", "main.js")]
-      : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), executable];
-  return new Promise((resolve) => {
-    // `detached` puts the child into its own process group, so the terminal's Ctrl-C does not reach it. It gets one
-    // SIGINT from `onAbort` instead. The IPC channel closes if this process dies, and the child then ends cleanly too.
-    const child = spawn(process.execPath, [...nodeArgs, ...args, "--json"], {
-      stdio: ["ignore", "pipe", "pipe", "ipc"],
-      detached: true,
-      // Only the command that the user started should write annotations for GitHub, so hide GitHub from the child.
-      env: {
-        ...process.env,
-        [batchVariable]: String(process.pid),
-        GITHUB_ACTIONS: undefined,
-        GITHUB_STEP_SUMMARY: undefined,
-      },
-    });
+/** Resolves to null if the host has declined the run. */
+async function answerOfHost(args: readonly string[], options: ProcessOptions, deadline: ProcessDeadline) {
+  const hosts = keepHosts();
+  const { send, result } = startInHost(args, options);
+  deadline.send = send;
 
-    let stdout = "";
-    let stderrTail = "";
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
-      stdout += text;
-    });
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-      stderrTail = (stderrTail + text).slice(-tailLength);
-    });
-    if (child.stderr !== null && onLine !== undefined) createInterface({ input: child.stderr }).on("line", onLine);
+  const onAbort = (): void => send("SIGINT");
+  options.signal?.addEventListener("abort", onAbort, { once: true });
+  const answer = await result;
+  options.signal?.removeEventListener("abort", onAbort);
 
-    child.on("message", (message) => {
-      if (isHeartbeat(message)) onHeartbeat?.(message);
-    });
-
-    const onAbort = (): void => void child.kill("SIGINT");
-    signal?.addEventListener("abort", onAbort, { once: true });
-    const end = (code: number | null, endSignal: NodeJS.Signals | null, error = ""): void => {
-      signal?.removeEventListener("abort", onAbort);
-      const document = (parsedJson(stdout) ?? null) as CommandResult["document"];
-      resolve({ code, signal: endSignal, document, stderrTail: stderrTail + error });
-    };
-    // The programs that a killed process has started may keep its pipes open, and "close" would wait for them.
-    child.once("exit", (_, endSignal) => {
-      if (endSignal === "SIGKILL") for (const pipe of [child.stdout, child.stderr]) pipe?.destroy();
-    });
-    child
-      .once("error", (error) => end(null, null, String(error)))
-      .once("close", (code, endSignal) => end(code, endSignal));
-    if (child.pid !== undefined) onStart?.(child.pid);
-  });
+  await hosts.release();
+  return answer;
 }
 
-/** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
+async function answerTo(request: ProcessRequest, options: ProcessOptions, deadline: ProcessDeadline) {
+  const args = ["run", ...request.args];
+  const answer = request.mayShareProcess === true ? await answerOfHost(args, options, deadline) : null;
+  if (answer !== null) return answer;
+  // The end may have come while a host declined the run.
+  if (options.signal?.aborted === true || deadline.isCutOff) return null;
+
+  const onStart = (pid: number): void => {
+    deadline.send = (signal) => sendSignal({ pid }, signal);
+    options.onStart?.(pid);
+  };
+  return runMinosCommand(args, { ...options, onStart });
+}
+
+/** Makes one run. Resolves to null if it was told to end during its start, so that nothing ran. */
 export async function runInProcess(request: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
-  const { args, cutOff } = request;
   const startedMs = performance.now();
   const deadline = new ProcessDeadline();
-  const hooks = {
-    onStart(pid: number) {
-      deadline.pid = pid;
-      if (cutOff !== undefined) deadline.cutOffAt(cutOff);
-      options.onStart?.(pid);
-    },
-    onHeartbeat(heartbeat: Heartbeat) {
-      deadline.renew(heartbeat.stuckAfterMs);
-      options.onHeartbeat?.(heartbeat);
-    },
+  if (request.cutOff !== undefined) deadline.cutOffAt(request.cutOff);
+  const onHeartbeat = (heartbeat: Heartbeat): void => {
+    deadline.renew(heartbeat.stuckAfterMs);
+    options.onHeartbeat?.(heartbeat);
   };
 
   const onAbort = (): void => deadline.interrupt();
   options.signal?.addEventListener("abort", onAbort, { once: true });
-  const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks });
+  const answer = await answerTo(request, { ...options, onHeartbeat }, deadline);
   options.signal?.removeEventListener("abort", onAbort);
   deadline.cancel();
+  if (answer === null) return null;
 
   const { document } = answer;
   const { limitMs, hasPassed } = deadline;
@@ -137,11 +74,14 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
   const hasNoResult = document === null || document.error?.code === "interrupted";
   if (options.signal?.aborted === true && hasNoResult && !hasBooted) return null;
 
-  const summary = summaryOfAnswer(answer, performance.now() - startedMs);
+  const summary = {
+    ...summaryOfAnswer(answer, performance.now() - startedMs),
+    ...(answer.repeatsFailure === true && { repeats_failure: true as const }),
+  };
 
   // The nodes of a process that has died would go on taking the machine from the other runs.
-  if (document === null && (hasBooted || deadline.isCutOff))
-    await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
+  if (document === null && answer.isCleanedUp !== true && (hasBooted || deadline.isCutOff))
+    await removeLeftovers(options.executable);
 
   // A run that was already being judged has the verdict that it would have had anyway.
   const hasOwnVerdict = typeof summary.valid === "boolean" || suspicionOf(summary) !== null;

@@ -51,6 +51,8 @@ export interface RunSummary {
   readonly cut_off?: "late" | "stuck";
   /** Set if a signal to its campaign or hunt, such as Ctrl-C, has kept the run from a verdict. */
   readonly interrupted?: true;
+  /** Set if the death of a host has ended the run, and another run has that failure already. */
+  readonly repeats_failure?: true;
   readonly seed?: number;
   /** How many operations had each outcome. */
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };

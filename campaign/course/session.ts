@@ -180,6 +180,7 @@ export async function performRuns(
     // A run was wasted if it failed, or if it is hopeless and has to be repeated. A hunt on real nodes repeats nothing, so
     // there any hopeless run is. The failures of a kind that is given up do not count, because it costs no further time.
     const isWasted = hasFailed || (isHopeless(result) && (!final || (isHunt && !isSimulated)));
+    if (result.repeats_failure === true) return;
     failuresInARow = isWasted && !isGivenUp(run) ? failuresInARow + 1 : 0;
     if (failuresInARow >= maxFailuresInARow) stopped ??= `${failuresInARow} runs in a row came to no verdict`;
   };

@@ -1,10 +1,10 @@
-// Makes the runs of a campaign, or of a hunt on real nodes. Each is a `minos run` in a process of its own, whose folder
+// Makes the runs of a campaign, or of a hunt on real nodes. Each is a `minos run` in another process, whose folder
 // has a name that follows from the run's number, such as `run-0007`.
 //
 // A campaign logs each start and result in its record (`../record/record.ts`), from which it can be resumed. If it is
 // killed, its runs live on as orphans for a moment, and may still find a violation that the record lacks. Such a
 // violation may never come again, so a resume first waits for the orphans, and looks into their folders. The folder of
-// a run whose own process has crashed or was killed is looked into at once.
+// a run whose process has crashed or was killed is looked into at once.
 import { cpSync, existsSync, lstatSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -21,15 +21,17 @@ import {
   DamagedFile,
   exitCodeOf,
   exitCodes,
+  hostCommand,
   orDamage,
   readStored,
+  runDirectoryAt,
   timeOfStamp,
   writeJson,
   foldersIn,
 } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { hasFailedChecker } from "../batch/account.js";
-import { runMinosCommand, type ProcessOptions } from "../batch/process.js";
+import { removeLeftovers, runMinosCommand, type ProcessOptions } from "../batch/minos-process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../summary/failure-key.js";
 import { campaignSelfTest } from "../self-test.js";
@@ -76,6 +78,7 @@ export function campaignRunner(
       const destination = ["--results", resultsFolder, "--name", runNameOf(header, run)];
       return {
         args: ["--plan", planFile(cell.entry ?? 0), ...argsOfOptions(words), ...destination, ...cellFlags(cell)],
+        mayShareProcess: true,
       };
     },
     isFinal(run, result, interrupted) {
@@ -150,9 +153,10 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     .filter(({ attempts, name }) => attempts > 0 || existsSync(join(folder.directory, name)));
   if (begun.length === 0) return;
 
-  for (const { openPid, sessionPid, name } of begun) {
+  for (const run of begun) {
     // A run is no orphan while the session that started it is still its parent.
-    const runProcess = openPid === null ? null : await processOfRun(openPid, folder.directory, name);
+    const { sessionPid } = run;
+    const runProcess = await processOfRun(run, folder.directory);
     if (runProcess !== null && runProcess.parent === sessionPid)
       throw new UsageError(
         `the ${header.work.kind} in ${folder.directory} is still under way, in process ${sessionPid}`,
@@ -160,11 +164,8 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
       );
   }
 
-  for (const { openPid, name } of begun) {
-    if (openPid !== null) await endProcess(openPid, folder.directory, name);
-  }
-  // The runs to come need the images again, and so may the next run of another campaign.
-  const cleaned = await runMinosCommand(["clean", "--keep-images"], { executable });
+  for (const run of begun) await endProcess(run, folder.directory);
+  const cleaned = await removeLeftovers(executable);
   for (const leftover of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${leftover}`);
 
   for (const { run, name, attempts, openPid, final, last } of begun) {
@@ -207,14 +208,27 @@ interface LeftVerdict {
   readonly isFailure: boolean;
 }
 
-/** Reads the run's verdict, or else judges its history. Returns null if neither is possible before `signal` aborts. */
+/** Returns null if the folder shows nothing before `signal` aborts. A failure gets the report that its run has not written. */
 async function verdictLeftIn(folder: string, options: ProcessOptions): Promise<LeftVerdict | null> {
   // Each attempt of the run has a subfolder that is named by its start time.
   const stamps = foldersIn(folder).filter((name) => timeOfStamp(name) !== null);
   const latest = stamps.toSorted().at(-1);
   if (latest === undefined) return null;
 
-  const directory = join(folder, latest);
+  const { path, reportFile } = runDirectoryAt(join(folder, latest));
+  const left = await readOrJudge(path, options);
+  if (left?.isFailure !== true) return left;
+
+  if (!existsSync(reportFile))
+    await runMinosCommand(["report", path], {
+      executable: options.executable,
+      signal: AbortSignal.timeout(maxRescueMs),
+    });
+  return existsSync(reportFile) ? { ...left, verdict: { ...left.verdict, report: reportFile } } : left;
+}
+
+/** Reads the run's verdict, or else judges its history. */
+async function readOrJudge(directory: string, options: ProcessOptions): Promise<LeftVerdict | null> {
   const stored = orDamage(() => readStored(join(directory, "verdict.json"), runSchema({})) as Partial<RunSummary>);
   if (!(stored instanceof DamagedFile) && stored.valid !== undefined)
     return { verdict: { ...stored, directory }, isFailure: stored.valid === false || suspicionOf(stored) !== null };
@@ -223,11 +237,14 @@ async function verdictLeftIn(folder: string, options: ProcessOptions): Promise<L
   const { document, code } = await runMinosCommand(["check", directory], options);
   const [first] = (document?.["results"] ?? []) as readonly Partial<RunSummary>[];
   if (code === exitCodes.violation) return { verdict: { ...first, valid: false, directory }, isFailure: true };
-  return first?.valid === undefined ? null : { verdict: { ...first, directory }, isFailure: false };
+  if (first?.valid === undefined) return null;
+
+  const hasSeenViolation = suspicionOf(first)?.cause === "unjudged-violation";
+  return { verdict: { ...first, directory }, isFailure: hasSeenViolation };
 }
 
 /** The other runs wait for this check. If it needs longer, the run stays without a verdict until a resume. */
-const maxRescueMs = 10_000;
+const maxRescueMs = 30_000;
 
 /** The result of a run whose process has died, with what its folder shows. */
 async function withVerdictLeftIn(folder: string, result: RunSummary, executable: string): Promise<RunSummary> {
@@ -248,22 +265,27 @@ async function withVerdictLeftIn(folder: string, result: RunSummary, executable:
 const orphanGraceMs = 60_000;
 const orphanPollMs = 100;
 
+type BegunRun = Pick<RunState, "openPid" | "sessionPid"> & { readonly name: string };
+
 /**
- * The process of a run, or null if it has ended. The id may belong to another process by now, so only one whose command
- * line has the campaign's `directory` and the run's `name` counts.
+ * The process of a run, or null if it has ended. The id may belong to another process by now, so the command line must
+ * be that of a host of the run's session, or have the campaign's `directory` and the run's name.
  */
-async function processOfRun(pid: number, directory: string, name: string): Promise<ProcessFacts | null> {
-  const table = await operatingSystem.processes([pid]);
-  const command = `${table.commandOf(pid)} `;
-  return command.includes(` ${directory} `) && command.includes(` ${name} `) ? table.factsOf(pid) : null;
+async function processOfRun({ openPid, sessionPid, name }: BegunRun, directory: string): Promise<ProcessFacts | null> {
+  if (openPid === null) return null;
+
+  const table = await operatingSystem.processes([openPid]);
+  const has = (words: string): boolean => `${table.commandOf(openPid)} `.includes(` ${words} `);
+  return has(`${hostCommand} ${sessionPid}`) || (has(directory) && has(name)) ? table.factsOf(openPid) : null;
 }
 
 /** Waits for the process of an orphaned run to end, and kills it if that takes too long. */
-async function endProcess(pid: number, directory: string, name: string): Promise<void> {
-  const isOurs = async (): Promise<boolean> => (await processOfRun(pid, directory, name)) !== null;
+async function endProcess(run: BegunRun, directory: string): Promise<void> {
   // An orphan notices the death of its campaign, and stops as after Ctrl-C. A SIGINT now would count as a second
   // Ctrl-C, and make it exit without a verdict. So it gets no signal while it still has time.
   const untilMs = performance.now() + orphanGraceMs;
-  while ((await isOurs()) && performance.now() < untilMs) await setTimeout(orphanPollMs);
-  if (await isOurs()) sendSignal({ pid }, "SIGKILL");
+  while ((await processOfRun(run, directory)) !== null && performance.now() < untilMs) await setTimeout(orphanPollMs);
+
+  const survivor = await processOfRun(run, directory);
+  if (survivor !== null) sendSignal(survivor, "SIGKILL");
 }

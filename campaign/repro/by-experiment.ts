@@ -130,7 +130,11 @@ async function runOf(plan: PlanFields, args: readonly string[], options: ByExper
   const { executable, signal, room = 1, cutOff } = options;
 
   return withPlanFile(plan, async (planFile) => {
-    const request = { args: ["--plan", planFile, "--allow-code", ...args], ...(cutOff && { cutOff }) };
+    const request = {
+      args: ["--plan", planFile, "--allow-code", ...args],
+      mayShareProcess: true,
+      ...(cutOff && { cutOff }),
+    };
     const [ended] = await Array.fromAsync(batch([request], { workers: room, executable, signal }));
     return ended?.[1] ?? null;
   });

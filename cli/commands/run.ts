@@ -47,7 +47,10 @@ export function registerRun(command: Command, session: Session): void {
       const { terminal } = session;
       if (options.dryRun) return printDryRun(options, typedOptions(command), terminal);
 
-      const prepared = await prepareRun(requestFrom(options), clusterSettingsFrom(options));
+      const request = requestFrom(options);
+      if (terminal.hosted?.admits(request) === false) return;
+
+      const prepared = await prepareRun(request, clusterSettingsFrom(options));
       const { plan } = prepared;
       refuseUnusedClusterOptions(command, [plan.on]);
       const runOptions = { freezeForMs: freezeForMs(options, plan), memory: options.crashPointFile ?? null };

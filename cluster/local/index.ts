@@ -5,5 +5,6 @@ export { abandonedRuns, cleanLocal } from "./clean.js";
 export { removeDeadDrafts } from "./drafts.js";
 export { createLocalCluster } from "./cluster.js";
 export { markedCommand, markOf, withDescendants } from "./marks.js";
+export { openFilesAllowed } from "./open-files.js";
 export { leasePorts } from "./ports.js";
 export { RunProcesses } from "./run-processes.js";

@@ -15,11 +15,11 @@ import { isWithin, messageOf, orElse } from "../../common/index.js";
 import { mayMeetSecrets, redacted, withholdLoggedSecrets } from "../../history/index.js";
 import { scratchFolder } from "./private-folder.js";
 
-/** Masks whole lines of a log, and keeps their length. */
-export function maskedLines(lines: Buffer): Buffer {
+/** Masks whole lines of a log, and keeps their length. `secretsOfLog` collects the secrets that this log has shown. */
+export function maskedLines(lines: Buffer, secretsOfLog?: Set<string>): Buffer {
   // Latin-1 maps each byte to one character and back, so all other bytes stay as they are.
   const text = lines.toString("latin1");
-  withholdLoggedSecrets(text);
+  withholdLoggedSecrets(text, secretsOfLog);
   return Buffer.from(redacted(text, { keepsLength: true }), "latin1");
 }
 
@@ -47,6 +47,7 @@ export class MaskedLog {
   /** The descriptor of the original. Null if there is nothing to mask, and after `close`. */
   #original: number | null = null;
   #copiedBytes = 0;
+  readonly #secrets = new Set<string>();
 
   /** `path` is the log in the run's folder. `onProblem` is called once if that file cannot be written, or is cut. */
   constructor(
@@ -71,7 +72,7 @@ export class MaskedLog {
 
     try {
       const piece = this.#nextPiece(this.#original, hasEnded);
-      if (piece.length > 0) appendFileSync(this.path, maskedLines(piece));
+      if (piece.length > 0) appendFileSync(this.path, maskedLines(piece, this.#secrets));
       this.#copiedBytes += piece.length;
       return piece.length > 0;
     } catch (error) {

@@ -37,6 +37,7 @@ export function kubernetesSource(choice: SystemChoice): SystemSource | null {
       return names.length === 0 ? null : `each run may reach beyond its namespace (allow: ${names.join(", ")})`;
     },
     needsContext: true,
+    needsOwnProcess: true,
     context: namedContext(),
   };
 }

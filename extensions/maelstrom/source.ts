@@ -44,6 +44,7 @@ export function programSource(choice: SystemChoice): SystemSource | null {
     describe: (plan) => `${plan.workload.name} on ${plan.on}: ${plural(plan.nodes, "node")} of ${plan.system},`,
     hasStatus: false,
     tracesMessages: true,
+    needsOwnProcess: true,
     watchdog: {
       advice(plan) {
         // A program that is written for a single node would fail on the default of five. So the command for such a

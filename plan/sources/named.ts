@@ -71,6 +71,7 @@ export function namedSource(choice: SystemChoice): SystemSource {
     ...common,
     load: withoutVersions(() => systemOfModule(name, choice)),
     bringsNames: true,
+    needsOwnProcess: true,
     paths: { system: name },
     relocate: (root) => ({ system: pathFrom(root, name) }),
     file: name,

@@ -23,6 +23,7 @@ export function withWorkloadModules(source: SystemSource, { workload, settings }
     },
     build: { ...(source.build ?? { settings }), workload: names.join(",") },
     bringsNames: true,
+    needsOwnProcess: true,
     commands: [...source.commands, ...paths],
     needs: [...source.needs, ...paths.map((path) => `the workload ${path}`)],
     relocate(root) {

@@ -2,20 +2,22 @@
 // that follow from the history. verdict.ts makes the verdict itself.
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/index.js";
+import { CertificateMismatch, failuresOf, findingsOf, type Verdict } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { maskedEvent, redactedValue, ednWriter } from "../../history/index.js";
 import { gatherFaults, notesOf, sentencesOf, storyPartsOf, summaryOf, systemOfPlan } from "../../reports/index.js";
-import { writeReport, type ReportSummary, type StoryParts } from "../../reports/index.js";
+import { writeReport, type PackedHistory, type ReportSummary, type StoryParts } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
 import { noProgress } from "../progress.js";
 import type { RunRecord } from "../run-record.js";
 import { isDiskFull } from "../disk-full.js";
-import type { RunFolder } from "../run-folder.js";
+import type { Environment } from "../environment.js";
+import type { PreparedTest } from "../prepare/test.js";
 import type { RunInput } from "../run-options.js";
+import { reachedBy, type Reached } from "./reached.js";
 import { reportInputOf, type ReportOfRun } from "./report-input.js";
 import { circumstancesOf, verdictOf } from "./verdict.js";
 import { DamagedFile, withStoredFile } from "../stored-runs/damage.js";
@@ -26,6 +28,7 @@ export interface JudgedRun {
   readonly summary: ReportSummary;
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
+  readonly reached: Reached;
   /** The sentences that tell what the first violation is, and how it came about. Empty if there is none. */
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
@@ -34,11 +37,40 @@ export interface JudgedRun {
   readonly storyParts: StoryParts;
 }
 
-/**
- * Calls the synchronous check of the history. A caller that owns the process can let a signal break it off. The verdict
- * and the report are written outside of it, because a signal must not discard a verdict that is already stored.
- */
-export type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
+/** What the judge needs of the folder of a run. */
+export interface JudgedFiles {
+  readonly directory: RunDirectory;
+  readonly environment: Environment;
+  /** The hash of what the run has written to its history file, or null if it could not write all. */
+  readonly historySha256: string | null;
+  /** The history in the form that the report needs, if that was prepared during the load. */
+  readonly packed: PackedHistory | null;
+}
+
+/** Makes the verdict of a run, and the files that follow from it, in this process or in another one. */
+export type Judge = (input: RunInput, files: JudgedFiles, record: RunRecord) => Promise<JudgedRun>;
+
+type JudgedInput = PreparedTest & Pick<RunInput, "observer" | "memory" | "rerun" | "next">;
+
+export interface Judging {
+  /**
+   * Calls the synchronous check of the history. A caller that owns the process can let a signal break it off. The verdict
+   * and the report are written outside of it, because a signal must not discard a verdict that is already stored.
+   */
+  around<Result>(work: () => Result): Promise<Result>;
+  /** Whether a batch has started the run. */
+  readonly isOfBatch?: boolean;
+}
+
+export const judgeHere =
+  (judging: Judging): Judge =>
+  (input, files, record) =>
+    judgeRun(input, files, record, judging);
+
+/** Whether a verdict has anything that a hunt may show as a find. */
+const hasFind = (verdict: Verdict): boolean =>
+  failuresOf(verdict).length > 0 ||
+  verdict.unknown.some(({ suspected, withheld }) => (suspected ?? withheld) !== undefined);
 
 /**
  * Judges the history, and writes the verdict, the decided logs, the faults, the history as EDN and the report.
@@ -46,16 +78,17 @@ export type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
  * nothing.
  */
 export async function judgeRun(
-  input: RunInput,
-  folder: RunFolder,
+  input: JudgedInput,
+  folder: JudgedFiles,
   record: RunRecord,
-  aroundJudging: AroundJudging,
+  judging: Judging,
 ): Promise<JudgedRun> {
   let { diskFull } = record;
   try {
-    const { verdict, historySha256 } = await aroundJudging(() => judgeHistory(input, folder, record));
+    const { verdict, historySha256 } = await judging.around(() => judgeHistory(input, folder, record));
     storeVerdict(folder.directory, verdict, historySha256);
     const coverage = coverageOf(record.history, input.workload.functions);
+    const reached = reachedBy({ verdict, record, systemChecker: input.system.checker?.name }, input.plan.workload.name);
 
     input.observer.progress(noProgress(input.plan, "report"));
     const { directory } = folder;
@@ -65,9 +98,15 @@ export async function judgeRun(
     const result = { verdict, rerun: input.rerun(directory.planFile), next };
     const summary = summaryOf({ ...result, faults });
 
-    const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, result));
+    // Few people open the many runs of a hunt that have found nothing, and `minos report` writes their pages then.
+    const isOfHunt = judging.isOfBatch === true && input.memory !== null;
+    const writeForReaders = () => {
+      writeEdn(input, directory, record, verdict);
+      return writeReportOfRun(input, folder, record, result);
+    };
+    const story = isOfHunt && !hasFind(verdict) ? null : unlessItHidesViolation(input, verdict, writeForReaders);
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
-    if (diskFull === null) return { verdict, summary, coverage, ...told, storyParts: storyPartsOf(story) };
+    if (diskFull === null) return { verdict, summary, coverage, reached, ...told, storyParts: storyPartsOf(story) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is
@@ -84,7 +123,7 @@ export async function judgeRun(
 }
 
 /** Calls `write`. If the verdict is a violation, an error becomes a note, so that it does not replace the verdict. */
-function unlessItHidesViolation<T>({ observer }: RunInput, { valid }: Verdict, write: () => T): T | null {
+function unlessItHidesViolation<T>({ observer }: JudgedInput, { valid }: Verdict, write: () => T): T | null {
   try {
     return write();
   } catch (error) {
@@ -99,9 +138,9 @@ function unlessItHidesViolation<T>({ observer }: RunInput, { valid }: Verdict, w
 const nearFaultInElectionTimeouts = 5;
 
 /** Checks the history, and completes its files. Returns the verdict, and the hash of the file that it is about. */
-function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
+function judgeHistory(input: JudgedInput, folder: JudgedFiles, record: RunRecord) {
   const { plan, system, observer } = input;
-  const { directory, sink } = folder;
+  const { directory } = folder;
   const { history } = record;
 
   for (const { node, decisions } of record.decisions) {
@@ -111,7 +150,7 @@ function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
 
   // The verdict is about the history in memory, so the file must hold the same.
   const fileHash = withStoredFile(directory.historyFile, () => hashOf(directory.historyFile));
-  if (sink?.hasFailed === false && fileHash.copy().digest("hex") !== sink.sha256()) {
+  if (folder.historySha256 !== null && fileHash.copy().digest("hex") !== folder.historySha256) {
     throw new DamagedFile(directory.historyFile, "was changed while the run wrote it");
   }
 
@@ -131,7 +170,6 @@ function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
   appendFileSync(directory.historyFile, lastLine);
 
   writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault").map(maskedEvent)));
-  writeEdn(input, directory, record, verdict);
   return { verdict, historySha256: fileHash.update(lastLine).digest("hex") };
 }
 
@@ -139,7 +177,7 @@ function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
 const maxOperationsInEdn = 250_000;
 
 /** Writes the history in Jepsen's format, or tells the user how to get it. */
-function writeEdn({ observer }: RunInput, directory: RunDirectory, { history }: RunRecord, verdict: Verdict): void {
+function writeEdn({ observer }: JudgedInput, directory: RunDirectory, { history }: RunRecord, verdict: Verdict): void {
   const ednPieces = ednWriter();
   if (ednPieces === undefined) return;
 
@@ -152,8 +190,8 @@ function writeEdn({ observer }: RunInput, directory: RunDirectory, { history }: 
 
 /** Returns the story of the violation, or null if there is none. */
 function writeReportOfRun(
-  input: RunInput,
-  folder: RunFolder,
+  input: JudgedInput,
+  folder: JudgedFiles,
   { history, samples }: RunRecord,
   result: Pick<ReportOfRun, "verdict" | "rerun" | "next">,
 ) {

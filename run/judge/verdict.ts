@@ -4,7 +4,15 @@
 // 2. Give the history to `judge` of checker/, with the checkers of the workload, the system and the run.
 // 3. Annotate the violations with possible causes and with what is known about them (annotations.ts).
 import { answersOfDownNodes, judge, showsWhomClientsReach, hasSessions } from "../../checker/index.js";
-import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
+import type {
+  Checker,
+  FaultSpan,
+  JudgeInput,
+  NotTested,
+  Observed,
+  Verdict,
+  WorkloadFacts,
+} from "../../checker/index.js";
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, kindsWith, lossByKindOf, trialsIn } from "../../nemesis/index.js";
 import { functionsOfRun, functionsToCall, partsOf, signaturesOf } from "../../workloads/index.js";
@@ -35,10 +43,49 @@ export function verdictOf(
   history: History,
   overrides: Partial<JudgeInput>,
 ): Verdict {
-  const { plan, system, workload } = test;
+  const { system, workload } = test;
   const events = history.others;
   const faults = effectiveFaults(events);
   const lists = listTested(record, test, history, faults);
+
+  const verdict = judge({
+    ...observedIn(record, test, history),
+    events: history,
+    checker: workload.checker,
+    others: [
+      system.checker,
+      ...record.checkers,
+      damageChecker(system, events),
+      fileChangesChecker(events),
+      record.writtenOnce?.checker,
+      record.snapshots && snapshotFigures(record.snapshots),
+      nothingTestedChecker(record, lists),
+      warningsChecker(lists),
+    ],
+    awaits: record.awaits,
+    seenLive: record.seenLive,
+    notTested: lists.notTested,
+    tested: lists.tested,
+    ...overrides,
+  });
+
+  const workloads = verdict.workloads?.map((ofWorkload) => ({
+    ...ofWorkload,
+    notTested: lists.notTestedByWorkload?.get(ofWorkload.name) ?? [],
+  }));
+  return annotate(workloads === undefined ? verdict : { ...verdict, workloads }, {
+    test,
+    history,
+    faults,
+    groups: record.groups,
+  });
+}
+
+/** What the checkers know of a run besides its events. */
+export function observedIn(record: RunRecord, test: PreparedTest, history: History): Omit<Observed, "events"> {
+  const { plan, system, workload } = test;
+  const events = history.others;
+  const faults = effectiveFaults(events);
 
   // Only a system that promises to recover must serve again, and must bring its replicas up to date.
   const recovery =
@@ -60,21 +107,8 @@ export function verdictOf(
           decisions: record.decisions,
         };
 
-  const verdict = judge({
+  return {
     mode: "run",
-    events: history,
-    checker: workload.checker,
-    others: [
-      system.checker,
-      ...record.checkers,
-      damageChecker(system, events),
-      fileChangesChecker(events),
-      record.writtenOnce?.checker,
-      record.snapshots && snapshotFigures(record.snapshots),
-      nothingTestedChecker(record, lists),
-      warningsChecker(lists),
-    ],
-    awaits: record.awaits,
     consistency: plan.consistency,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
@@ -93,22 +127,7 @@ export function verdictOf(
     groupOfKey: (key) => system.groupOfKey(key, record.groups),
     ...recovery,
     endedByViolation: record.endedByViolation,
-    seenLive: record.seenLive,
-    notTested: lists.notTested,
-    tested: lists.tested,
-    ...overrides,
-  });
-
-  const workloads = verdict.workloads?.map((ofWorkload) => ({
-    ...ofWorkload,
-    notTested: lists.notTestedByWorkload?.get(ofWorkload.name) ?? [],
-  }));
-  return annotate(workloads === undefined ? verdict : { ...verdict, workloads }, {
-    test,
-    history,
-    faults,
-    groups: record.groups,
-  });
+  };
 }
 
 /** What holds for each of several workloads in place of what holds for the whole run. */

@@ -114,7 +114,9 @@ export interface RunningWorkload {
 export function workloadsOfRun(
   workload: Workload,
   options: WorkloadOptions,
-  run: Pick<WorkloadRun, "keys" | "setup" | "parts"> | null,
+  run:
+    | (Pick<WorkloadRun, "keys" | "setup"> & { readonly parts?: readonly Pick<WorkloadRun, "setup">[] | undefined })
+    | null,
 ): readonly RunningWorkload[] {
   const allKeys = () => run?.keys ?? [];
   if (workload.parts === undefined) {

@@ -90,6 +90,8 @@ export interface SystemSource {
   readonly build?: SystemChoice;
   /** The system may bring workloads, backends and faults, whose names are unknown until it is loaded. */
   readonly bringsNames?: true;
+  /** A run must not share a process with others, for example because a user's module could block or end it. */
+  readonly needsOwnProcess?: true;
   /** Throws UsageError if the system cannot take the faults that `--nemesis` names. */
   assertNemesis?(nemesis: string | undefined): void;
 

@@ -57,6 +57,7 @@ export async function* runOnClusters(
         knownBad,
         again: `minos run ${args.map(quoted).join(" ")}`,
         args: [...args, "--results", resultsFolder],
+        mayShareProcess: true,
       };
     }
   }

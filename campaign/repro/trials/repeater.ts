@@ -314,7 +314,7 @@ export interface ProcessRunOptions {
   readonly cutOff?: CutOff | undefined;
 }
 
-/** Runs each plan as a `minos run` in a process of its own. The caller has checked that the plan's code may run. */
+/** Runs each plan as a `minos run` in another process. The caller has checked that the plan's code may run. */
 export function inProcesses(find: Find, { executable, signal, args, room, cutOff }: ProcessRunOptions): RunPlans {
   let workers: Parallel | number | undefined = room;
 
@@ -328,7 +328,8 @@ export function inProcesses(find: Find, { executable, signal, args, room, cutOff
         const planFile = join(temporary, String(count), "plan.json");
         mkdirSync(dirname(planFile));
         writeJson(planFile, planned.plan);
-        yield { planned, args: ["--plan", planFile, "--allow-code", ...args], ...(cutOff && { cutOff }) };
+        const allArgs = ["--plan", planFile, "--allow-code", ...args];
+        yield { planned, args: allArgs, mayShareProcess: true, ...(cutOff && { cutOff }) };
       }
     }
 
