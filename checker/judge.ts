@@ -281,7 +281,7 @@ function withMandatoryCheckers(
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
   if (run.mode === "run") checkers.push(...replicaCheckers(run, logs), ...stallCheckers(run, awaits));
   for (const checker of others) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
-  checkers.push({ name: "stats", check: () => checkStats(history) });
+  if (run.omitsFigures !== true) checkers.push({ name: "stats", check: () => checkStats(history) });
 
   return all(...checkers);
 }

@@ -53,8 +53,8 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
       onStatus(`${status}, ${visited} configurations visited`);
     };
     const budget = { ...settings.budget, timeMs: Math.max(1, deadlineMs - performance.now()), onVisited };
-    const { reading: asked, ownModel, corruptions = {} } = settings;
-    const options = { asked, ownModel, corruptions, budget };
+    const { reading: asked, ownModel, corruptions = {}, omitsFigures = false } = settings;
+    const options = { asked, ownModel, corruptions, omitsFigures, budget };
 
     const judged = "judge" in document ? document.judge(options) : judgeDocument(document, options);
     return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict) };

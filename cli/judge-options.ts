@@ -173,6 +173,8 @@ export interface JudgeSettings {
   readonly budget: Required<BudgetLimits> & { readonly isChosen: boolean };
   /** How many deliberately corrupted copies of the history are judged, to measure test strength. */
   readonly corruptions?: { readonly count: number };
+  /** Whether the verdict leaves out the latencies and the concurrency. */
+  readonly omitsFigures?: boolean;
   /** The memory for the history itself, if the user has limited it. */
   readonly historyMb?: number | undefined;
 }

@@ -108,6 +108,8 @@ export interface Observed {
   readonly waivedRequirements?: { readonly [requirement: string]: string };
   /** How many copies of the history with one planted error are judged to measure test strength (default 1,000). */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
+  /** Leaves out the figures that decide nothing, which are the latencies and the concurrency, because nobody will see them. */
+  readonly omitsFigures?: boolean;
   /** In a run, how long after a fault's end a read still counts as near that fault (strength/corruptions.ts). */
   readonly nearFaultNs?: number;
   /** In a run, the number of faults in the schedule. Each must be confirmed. */

@@ -26,7 +26,7 @@ import { runnerLag } from "./runner-lag.js";
 
 type StrengthInput = Pick<
   PackedRun,
-  "mode" | "history" | "faults" | "requirements" | "waivedRequirements" | "nodes" | "setup"
+  "mode" | "history" | "faults" | "requirements" | "waivedRequirements" | "nodes" | "setup" | "omitsFigures"
 > &
   Pick<MeasuredRun, "outages">;
 type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
@@ -38,14 +38,17 @@ type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waive
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
   const run = { ...input, nodes, requirements: requirementsAfterOutages(input) };
-  const { concurrentShare, maxConcurrent } = concurrencyByKey(history);
   const measures = [
     measureRequired("completed_operations", run),
     measureRequired("max_info_share", run),
-    measureRun("concurrent_share", concurrentShare),
-    measureRun("most_concurrent", maxConcurrent),
+    ...(input.omitsFigures === true ? [] : measureConcurrency(history)),
   ];
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
+}
+
+function measureConcurrency(history: History): readonly Measure[] {
+  const { concurrentShare, maxConcurrent } = concurrencyByKey(history);
+  return [measureRun("concurrent_share", concurrentShare), measureRun("most_concurrent", maxConcurrent)];
 }
 
 /** Takes the measures of the requirements that each of several workloads must meet by itself. */

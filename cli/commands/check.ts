@@ -44,9 +44,10 @@ export function registerCheck(command: Command, session: Session): void {
 
 async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: AbortSignal | null, terminal: Terminal) {
   // Test strength says how much a history could have shown. One measure of it judges deliberately corrupted copies of
-  // the history. That is slow, so no copies are made unless the measure will be shown.
+  // the history. That is slow, and the other figures take several passes, so they are left out unless they will be shown.
   const showsStrength = terminal.json || flags.explain === true;
-  const settings = { ...(await judgeSettings(flags)), ...(showsStrength ? {} : { corruptions: { count: 0 } }) };
+  const onlyVerdict = { corruptions: { count: 0 }, omitsFigures: true };
+  const settings = { ...(await judgeSettings(flags)), ...(showsStrength ? {} : onlyVerdict) };
   const files = historyFiles(paths);
 
   async function checkUnlessInterrupted(file: string, prefix: string): Promise<Checked> {

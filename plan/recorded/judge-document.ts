@@ -49,6 +49,8 @@ export interface DocumentSettings {
    * finds. `count` is the number of such copies. Default: that of `judge`.
    */
   readonly corruptions?: { readonly count?: number };
+  /** Whether the verdict leaves out the latencies and the concurrency. Default: false. */
+  readonly omitsFigures?: boolean;
 }
 
 export interface JudgedDocument {
