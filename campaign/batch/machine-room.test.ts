@@ -59,3 +59,11 @@ test("of a system that may not isolate its runs, only a plan with bursts is repe
   expect(await roomForRepeats([{ load: "steady" }, {}], ".")).toBe(1);
   expect(await roomForRepeats([{ faults: [{ load: "bursts" }] }], ".")).toBeInstanceOf(MachineRoom);
 });
+
+test("runs on Docker are repeated side by side under a steady load too, unless their faults have fixed times", async () => {
+  const plan = { system: "./system.mjs", on: "docker" };
+
+  expect(await roomForRepeats([{ load: "steady" }], ".", plan)).toBeInstanceOf(MachineRoom);
+  expect(await roomForRepeats([{ at_ms: 2_000 }], ".", plan)).toBe(1);
+  expect(await roomForRepeats([{ load: "steady" }], ".", { ...plan, on: "local" })).toBe(1);
+});

@@ -48,6 +48,8 @@ export function namedSource(choice: SystemChoice): SystemSource {
     commands: [],
     paths: {},
     relocate: () => ({}),
+    // On Docker, each run has networks and containers of its own.
+    isolatesRuns: async () => choice.on === "docker",
     needs: [`the system ${name}`],
     describe: (plan: Plan) => describeRun(plan, isVariant(plan) ? systemOfPlan(plan) : null),
   };
