@@ -121,13 +121,21 @@ test("a correct description has no findings", () => {
   expect(tried()).toEqual([]);
 });
 
-test("a system that serves nothing between two faults is named, and one that recovers late is not", () => {
+test("a system that serves nothing for four election timeouts after a fault is named, and one that recovers just in time is not", () => {
   const refused: Asked = { atS: 8, node: n2, name: "get", outcome: "fail", error: "no leader" };
 
-  expect(tried({}, [refused])).toEqual([
-    "missing: no operation succeeded in the 2.9 s between the faults kill and terminate",
-  ]);
+  expect(tried({}, [refused])).toEqual(["missing: no operation succeeded in the 2.5 s after the fault kill"]);
   expect(tried({}, [refused, { atS: 9.5, node: n2, name: "get", outcome: "ok" }])).toEqual([]);
+});
+
+test("a status that fails until the system serves again is no mistake, but one that fails afterwards is", () => {
+  const samples = samplesOf((node, atS) => (isDown(node, atS) || (node === n2 && atS > 10 && atS < 17) ? null : {}));
+  const servedAt = (atS: number): readonly HistoryEvent[] => [
+    { type: "runner", what: "trial-end", time: ns(atS), detail: { trial: 2, family: "terminate" } },
+  ];
+
+  expect(tried({ samples }, [], servedAt(17))).toEqual([]);
+  expect(tried({ samples }, [], servedAt(13))).toEqual([expect.stringMatching(/^wrong: n2 gave no status/)]);
 });
 
 test("the exits of a client during different requests are one finding", () => {

@@ -37,7 +37,7 @@ import {
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
-import { isConnectionFault } from "../../nemesis/index.js";
+import { isConnectionFault, shortestGapMs } from "../../nemesis/index.js";
 import { onlyReads, type Workload } from "../../workloads/index.js";
 import {
   brokenConnections,
@@ -88,6 +88,7 @@ export interface SmokeTest {
 interface Observed extends SmokeTest {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
+  readonly trialEndsNs: readonly number[];
 }
 
 /** All findings, the most serious first. `further` are those that come from other sources than the history. */
@@ -108,7 +109,8 @@ function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
   const mistake = verdict.unknown.find((reason) => rowOfCause(causeOf(reason)).isMistakeInDescription === true);
   if (mistake !== undefined) return [misleading(mistake.message, adviceOf(mistake))];
 
-  const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events) };
+  const trialEndsNs = runnerEvents(events, "trial-end").map(({ time }) => time);
+  const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events), trialEndsNs };
   return [
     ...connectionFindings(smokeTest),
     ...statusFindings(observed),
@@ -140,12 +142,17 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 /** The time of a status sample is at most this much later than the moment at which the node gave its answer. */
 const maxAnswerDelayNs = 1.1e9;
 
-/** Whether no fault affects the node at this time, or has affected it so recently that a request could still fail. */
-function isUndisturbed({ faults, advice }: Observed, node: string, timeNs: number): boolean {
+/**
+ * Whether no fault affects the node at this time, or has affected it so recently that a request could still fail. A trial
+ * ends when the system serves again, and until then a node may still suffer from the fault of another.
+ */
+function isUndisturbed({ faults, trialEndsNs, advice }: Observed, node: string, timeNs: number): boolean {
   return faults.every(({ targets, requested, confirmedOff }) => {
+    const offNs = confirmedOff ?? Infinity;
+    const servedNs = trialEndsNs.find((endNs) => endNs >= offNs) ?? offNs;
     const affectsNode = advice.nodesDependOnEachOther || affectedNodes({ targets }).includes(node);
     const isBefore = timeNs < (requested ?? Infinity);
-    const isAfter = timeNs > (confirmedOff ?? Infinity) + maxAnswerDelayNs;
+    const isAfter = timeNs > Math.max(offNs + maxAnswerDelayNs, servedNs);
     return !affectsNode || isBefore || isAfter;
   });
 }
@@ -458,21 +465,21 @@ function* exitFindings({ events, advice }: Observed): Generator<Finding> {
   }
 }
 
-/** Checks that the system served between its faults. A fault that hits a system which is still down tests little. */
-function* recoveryFindings({ faults, operations, advice }: Observed): Generator<Finding> {
-  const ofNodes = faults.filter(({ kind }) => !isConnectionFault(kind));
-
-  for (const [index, next] of ofNodes.entries()) {
-    const { kind, healRequested, confirmedOff = null } = ofNodes[index - 1] ?? {};
+/**
+ * Checks that the system served soon after each fault. A list of faults with fixed times may have the next one by then, and
+ * a fault that hits a system which is still down tests little.
+ */
+function* recoveryFindings({ system, faults, operations, advice }: Observed): Generator<Finding> {
+  for (const { kind, healRequested, confirmedOff } of faults) {
     // `faultFindings` reports a fault that was not seen to end.
-    if (confirmedOff === null || healRequested == null || next.requested === null) continue;
+    if (isConnectionFault(kind) || confirmedOff === null || healRequested === null) continue;
 
-    const { requested: untilNs } = next;
-    const between = operations.filter(({ callNs }) => healRequested < callNs && callNs < untilNs);
-    if (between.length === 0 || between.some(({ outcome }) => outcome === "ok")) continue;
+    const untilNs = confirmedOff + shortestGapMs(system.timing) * 1e6;
+    const after = operations.filter(({ callNs }) => healRequested < callNs && callNs < untilNs);
+    if (after.length === 0 || after.some(({ outcome }) => outcome === "ok")) continue;
 
     yield missing(
-      `no operation succeeded in the ${seconds((untilNs - healRequested) / 1e6)} between the faults ${kind} and ${next.kind}`,
+      `no operation succeeded in the ${seconds((untilNs - healRequested) / 1e6)} after the fault ${kind}`,
       `let a node count as ready only when it can serve, or raise ${advice.electionTimeout}, which also lengthens the time between faults`,
     );
     return;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { prepare, simulation, workloads } from "../../library/index.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { systemNamed } from "../../plan/systems.js";
-import { faultsOf } from "../../nemesis/index.js";
+import { beginsAtOnce, faultsOf, stepsOf, type Trial } from "../../nemesis/index.js";
 import { otherWorkloadsOf, smokeTestOf } from "./smoke-test.js";
 import "../../system/extension.js";
 import "../../extensions/simulation/extension.js";
@@ -12,6 +12,9 @@ async function planOf(flags: Parameters<typeof smokeTestOf>[1]) {
   return (await prepareRun(request, { toxiproxy: null, baseImage: null })).plan;
 }
 
+const trialsOf = ({ file }: ReturnType<typeof smokeTestOf>) => (file?.faults ?? []) as unknown as readonly Trial[];
+const stepsIn = (request: ReturnType<typeof smokeTestOf>) => trialsOf(request).flatMap(stepsOf);
+
 test.each([
   [{}, ["n1>n2", "n2>n1", "n1>n3", "n3>n1"]],
   [{ nodes: 6, replication: 3 }, ["n1>n2", "n2>n1", "n1>n3", "n3>n1"]],
@@ -20,14 +23,20 @@ test.each([
 });
 
 test("the client's connections are broken first, while every node is healthy", async () => {
-  const faults = smokeTestOf(await systemNamed("store"), { on: "local" }).file?.faults ?? [];
+  const faults = stepsIn(smokeTestOf(await systemNamed("store"), { on: "local" }));
   const kinds = ["lost-answers", "closed-connections", "late-requests", "silent-connections", "kill"];
   expect(faults.slice(0, 5)).toMatchObject(kinds.map((kind) => ({ kind })));
 });
 
+test("each fault of nodes waits for the system and not for a time, and none is dropped if the system is slow", async () => {
+  const [, ...ofNodes] = trialsOf(smokeTestOf(await systemNamed("store"), { on: "local" }));
+
+  expect(ofNodes.map((trial) => beginsAtOnce(trial) && trial.required)).toEqual([true, true, true, true]);
+});
+
 test("only a client that routes gets a time in which all nodes are paused", async () => {
   const store = await systemNamed("store");
-  const lastFault = (clientsRoute: boolean) => smokeTestOf({ ...store, clientsRoute }, {}).file?.faults?.at(-1);
+  const lastFault = (clientsRoute: boolean) => stepsIn(smokeTestOf({ ...store, clientsRoute }, {})).at(-1);
   expect(lastFault(true)).toMatchObject({ kind: "pause", target: { nodes: ["n1", "n2", "n3"] } });
   expect(lastFault(false)).toMatchObject({ kind: "partition" });
 });
@@ -47,7 +56,7 @@ test.for([
 });
 
 test("a change of members comes last, and removes the leader", async () => {
-  const { file } = smokeTestOf(await systemNamed("store"), {}, { changesMembers: true });
+  const request = smokeTestOf(await systemNamed("store"), {}, { changesMembers: true });
 
-  expect(file?.faults?.at(-1)).toMatchObject({ kind: "member-remove", target: { by: "leader" } });
+  expect(stepsIn(request).at(-1)).toMatchObject({ kind: "member-remove", target: { by: "leader" } });
 });

@@ -1,6 +1,7 @@
 // Plans and judges the smoke test of `minos check-system`. Its purpose is not to test the system, but its description:
 // the module, or the compose file and the client, that the user has written (see findings.ts). So the schedule is
-// fixed, and has one simple fault at a time:
+// always the same, and has one simple fault at a time. A fault of nodes begins once the system has recovered from the one
+// before and has been checked, so nothing waits longer than the system needs:
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 //   | the removal of a member, and its return
@@ -27,6 +28,8 @@ const quietMs = 3_000;
 const connectionFaultMs = 2_000;
 /** The time from the start of one fault of connections to the start of the next one. */
 const connectionFaultEveryMs = 2_500;
+/** The system serves for at most this long before a fault of nodes, so that its statuses are seen while it is healthy. */
+const maxHealthyMs = 2_000;
 
 export interface SmokeTestOptions {
   readonly ratePerS?: number;
@@ -40,8 +43,7 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
   const { electionTimeoutMs } = system.timing;
   // A fault must last long enough for an election, and for some operations to time out.
   const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
-  // The time without a fault before and after each fault of nodes.
-  const gapMs = 4 * electionTimeoutMs;
+  const healthyMs = Math.min(maxHealthyMs, 2 * electionTimeoutMs);
 
   // Three nodes are enough here, unless the system has fewer or cannot have that size, as when a compose file fixes it.
   const hasFixedSize = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
@@ -53,13 +55,16 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
 
   // A simulation, which runs in virtual time, has no connections of clients to break.
   const ofConnections = on.isVirtual === true ? [] : faultsOfConnections(system, allNodes);
-  const nodeFaultsFromMs = quietMs + ofConnections.length * connectionFaultEveryMs + gapMs;
-  const untimed = [...faultsOfNodes(system, group, allNodes), ...(changesMembers ? [removalOf(system, group)] : [])];
-  const ofNodes = untimed.map((fault, index) => ({
-    ...fault,
-    at_ms: nodeFaultsFromMs + index * (faultMs + gapMs),
-    for_ms: faultMs,
-  }));
+  const ofNodes = [...faultsOfNodes(system, group, allNodes), ...(changesMembers ? [removalOf(system, group)] : [])];
+  const trials = [
+    ...(ofConnections.length === 0
+      ? []
+      : [{ family: "connections", at_ms: quietMs, sequences: [{ steps: ofConnections }] }]),
+    ...ofNodes.map((fault) => ({
+      family: fault.kind,
+      sequences: [{ quiet_before_ms: healthyMs, steps: [{ ...fault, for_ms: faultMs }] }],
+    })),
+  ];
 
   // If the workload that fits is `register`, the consistency model that the user names may call for another one, so
   // `defaultWorkloadOf` decides.
@@ -82,9 +87,10 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
         // The run goes on after a violation. Otherwise the later faults would be missing, and their absence would be
         // reported as a flaw of the description.
         on_violation: "continue",
-        time_limit_ms: nodeFaultsFromMs + ofNodes.length * (faultMs + gapMs),
+        // The load goes on beyond this limit, for as long as the recoveries have taken.
+        time_limit_ms: quietMs + ofConnections.length * connectionFaultEveryMs + ofNodes.length * (healthyMs + faultMs),
       },
-      faults: [...ofConnections, ...ofNodes],
+      faults: trials.map((trial) => ({ ...trial, required: true })),
       // The smoke test tests the description, so it need not reach the minimums that make a normal run valid.
       requirements: {
         ...noRequirements,
@@ -108,12 +114,8 @@ function faultsOfConnections(system: System, nodes: readonly NodeName[]) {
   return connectionFaults.map((kind, index) => ({
     kind,
     target: { by: "name", nodes },
-    at_ms: quietMs + index * connectionFaultEveryMs,
+    ...(index > 0 && { start_ms: index * connectionFaultEveryMs }),
     for_ms: connectionFaultMs,
-    // `glitch` allows a fault that is shorter than the usual minimum of three operation timeouts.
-    glitch: true,
-    // Faults with the same `series` form one trial, and need no gap between them.
-    series: "connections",
   }));
 }
 

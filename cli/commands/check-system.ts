@@ -21,7 +21,7 @@ import { faultsOf } from "../../nemesis/index.js";
 export function registerCheckSystem(command: Command, session: Session): void {
   command
     .description(
-      "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.\n\nThat takes about 15 s, and 35 times the system's election timeout.",
+      "Find mistakes in your client, compose file or system module before you trust a verdict. Minos runs the system without faults and then with one fault of each kind, and says what you need to correct.\n\nThat takes about 15 s, and for each of four to six faults four election timeouts and the system's recovery.",
     )
     .argument("[system]", "A name from `minos systems`, or a module's path. See docs/system-module.md.")
     .option(
@@ -109,7 +109,7 @@ async function performCheckSystem(
   const size = plural(plan.nodes, "node");
   const seconds = Math.round(plan.time_limit_ms / 1000);
   const faults = plural(faultsOf(plan.nemesis).length, "fault");
-  for (const line of folded("testing", `${tested} on ${size}, with ${seconds} s of load and ${faults}`))
+  for (const line of folded("testing", `${tested} on ${size}, with at least ${seconds} s of load and ${faults}`))
     terminal.err(line);
   const result = await performRun(prepared, options.results, terminal, notes);
 
