@@ -20,6 +20,7 @@ import {
   isTransaction,
   keysWritten,
   groupBy,
+  setupWarningsOf,
   type FaultSpan,
   type Verdict,
 } from "../../checker/index.js";
@@ -81,7 +82,7 @@ export interface SmokeTest {
   readonly events: readonly HistoryEvent[];
   /** The answers to status requests since the load began. */
   readonly samples: readonly StatusSample[];
-  readonly verdict: Pick<Verdict, "violations" | "unknown" | "errors">;
+  readonly verdict: Pick<Verdict, "violations" | "unknown" | "errors"> & Partial<Pick<Verdict, "checkers">>;
 }
 
 /** The smoke test, with the operations and the faults that its events describe. */
@@ -120,7 +121,14 @@ function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
     ...exitFindings(observed),
     ...recoveryFindings(observed),
     ...timingFindings(observed),
+    ...setupWarningsOf({ checkers: verdict.checkers ?? [] }).map(findingOfWarning),
   ];
+}
+
+/** A warning about the set-up has its advice behind its first semicolon. */
+function findingOfWarning(warning: string): Finding {
+  const [message = warning, ...advice] = warning.split("; ");
+  return missing(message, advice.join("; "));
 }
 
 /** Returns a function that builds findings of one kind. */

@@ -9,6 +9,7 @@ import { totalmem } from "node:os";
 import { resolve } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
+import { all } from "../../checker/index.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, type Deferred } from "../../common/index.js";
 import {
   capabilitiesOfStartedNodes,
@@ -20,9 +21,9 @@ import {
   serviceLog,
   signalOfExitCode,
 } from "../../cluster/index.js";
-import { all } from "../../checker/index.js";
 import { playedHostsChecker } from "../../extensions/applications/outside-service/played-hosts.js";
 import { RequestKinds } from "../../extensions/applications/requests/kinds.js";
+import { isOnlyUnreadable, linkOutOfReach, linksChecker } from "../../extensions/applications/requests/out-of-reach.js";
 import { RequestTrace } from "../../extensions/applications/requests/trace.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
@@ -41,7 +42,8 @@ import { hasReplicatedPeers } from "./file/replicas.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
 import { Captures } from "./links/captures.js";
-import { callingLinksOf, Diversions } from "./links/diversions.js";
+import { callingLinksOf, linksOutOfReachOf } from "./links/calling-links.js";
+import { Diversions } from "./links/diversions.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./packet-filter/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./packet-filter/filtered-links.js";
@@ -77,6 +79,10 @@ export interface ComposeClusterOptions extends ClusterOptions {
 const engineStopMs = 1_000;
 const megabyte = 1024 * 1024;
 
+/** Whether ids are followed, or faults aim at requests. */
+const needsRequests = ({ functions = [], prepare = [] }: ClusterOptions): boolean =>
+  functions.includes("submit") || prepare.includes("service-connections");
+
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly capabilities: readonly CapabilityName[] = [
     ...capabilitiesOfStartedNodes,
@@ -89,7 +95,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
   readonly hasReplicatedPeers: boolean;
-  readonly checker = all(refusalChecker, playedHostsChecker);
+  readonly checker = all(refusalChecker, playedHostsChecker, linksChecker);
   readonly #captures: Captures;
   readonly #identity: RunIdentity;
   readonly #redirects: OutsideRedirects;
@@ -157,11 +163,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const links = callingLinksOf(options.project);
     const trace = new RequestTrace(new RequestKinds(options.system.services));
     const started = async () => (await running.promise).started;
-    this.serviceConnections = new Diversions(links, trace, { started, filterOf: this.#filterOf });
-    // A capture costs processor time, so it runs only if ids are followed, or if faults aim at requests.
-    const needsRequests =
-      options.functions?.includes("submit") === true || options.prepare?.includes("service-connections") === true;
-    this.#captures = new Captures(needsRequests ? links : [], trace, started, (line) =>
+    this.serviceConnections = new Diversions(links, trace, { running: running.promise, filterOf: this.#filterOf });
+    // A capture costs processor time, so it runs only if the requests matter.
+    this.#captures = new Captures(needsRequests(options) ? links : [], trace, started, (line) =>
       this.emit({ type: "output", line }),
     );
 
@@ -298,6 +302,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         changedSharedVolumes({ model: project.model, nodes: this.nodes, started }, sinceMs, { ...run, images }),
     };
     this.running.resolve({ docker, started });
+
+    // Which links are unreadable, the run sees for itself.
+    for (const link of needsRequests(this.options) ? linksOutOfReachOf(project) : [])
+      if (!isOnlyUnreadable(link)) this.emit({ type: "declared", record: linkOutOfReach.of(link) });
 
     await allOrFirstError([
       this.#connectLinks(docker, started),

@@ -23,6 +23,7 @@ import { mapValues, tiersOf, without } from "./file/model.js";
 import { readProject, type Project } from "./file/project.js";
 import type { Roles, ServiceChoice } from "./file/roles.js";
 import { learnSecretsOf } from "./file/inputs.js";
+import { notesOnLinks } from "./links/calling-links.js";
 import { clientPartition } from "./links/client-partition.js";
 import { upgradeToImage } from "./upgrade.js";
 
@@ -82,7 +83,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
     system,
     on: {
       name,
-      notes: [...describeRoles(project.roles), ...project.notes],
+      notes: [...describeRoles(project.roles), ...notesOnLinks(project), ...project.notes],
       otherServices: project.roles.others,
       nodeNames: () => nodes,
       create: async (cluster) =>

@@ -56,6 +56,12 @@ export async function isolatesRuns({ file, settings, ...choice }: ComposeOptions
   return project.isolatesRuns;
 }
 
+/** Whether faults can break the requests between any two services. Starts nothing, and rejects as `compose` does. */
+export async function hasBreakableLink({ file, settings, ...choice }: ComposeOptions): Promise<boolean> {
+  const { readProject, callingLinksOf } = await load();
+  return callingLinksOf(await readProject(file, choice, settings)).length > 0;
+}
+
 /** Finds the roles of a compose file's services, and writes them to a file beside it, as `minos init` does. */
 export const writeRoles = async (...args: Parameters<typeof import("./init.js").writeRoles>) =>
   (await load()).writeRoles(...args);

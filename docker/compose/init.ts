@@ -14,6 +14,7 @@ import { readText } from "../../run/index.js";
 import { describeRoles } from "./roles/index.js";
 import { callEngine, connectEngine, EngineError, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
+import { notesOnLinks } from "./links/calling-links.js";
 import { isOnLoopback } from "./relays.js";
 import { withAdded } from "./file/add-to-file.js";
 import { minosFileOf } from "./file/files.js";
@@ -67,7 +68,7 @@ export async function writeRoles(
   const leftToUser = [...toAdd, ...describeProviders(providers), ...boundLines];
   if (hasStatedRoles) {
     const kept = "kept     the roles in your x-minos; remove them to let Minos guess again";
-    return [...describeRoles(project.roles), kept, ...leftToUser];
+    return [...describeRoles(project.roles), ...notesOnLinks(project), kept, ...leftToUser];
   }
 
   const described = await describeProjectClient(project, client ?? "", {});
@@ -92,7 +93,14 @@ export async function writeRoles(
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
   const providerLines = describeProviders(providers, overrides !== "" && isComplete);
   const written = isNew ? `wrote    ${path}` : `added    the roles to ${path}`;
-  return [...describeRoles(roles), ...mockLines, ...providerLines, ...boundLines, written];
+  return [
+    ...describeRoles(roles),
+    ...notesOnLinks({ ...project, roles }),
+    ...mockLines,
+    ...providerLines,
+    ...boundLines,
+    written,
+  ];
 }
 
 /**

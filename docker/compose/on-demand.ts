@@ -4,4 +4,5 @@ export { inputsOf, referencesOf } from "./file/inputs.js";
 export { readProject } from "./file/project.js";
 export { imageIdOf } from "./image-id.js";
 export { writeRoles } from "./init.js";
+export { callingLinksOf } from "./links/calling-links.js";
 export { hasCompose, probe } from "./probe.js";

@@ -12,7 +12,7 @@ import type { UnsupportedReasons, System } from "../../cluster/index.js";
 import { dataMountsOf } from "./file/data.js";
 import { hasOwnNetwork, namespaceOwnerOf } from "./file/model.js";
 import type { Project } from "./file/project.js";
-import { callingLinksOf } from "./links/diversions.js";
+import { callingLinksOf, notesOnLinks } from "./links/calling-links.js";
 import { mayConfigureNetwork } from "./network-reset.js";
 
 const noFiles = "Minos cannot do this to the volumes of a compose file";
@@ -81,7 +81,7 @@ export function unsupportedReasonsOf(
       whyNoLinkFaults ??
       (callingLinksOf({ model, roles }).length > 0
         ? null
-        : "no node uses a database or a service of another image, in a network that is not internal"),
+        : (notesOnLinks({ model, roles })[0] ?? "no node uses a database or a service of another image")),
     "late-messages": whyNoLinkFaults ?? firstReason(whyNoLateMessages),
     "pause-clients": roles.client === null ? null : "the engine cannot signal a client that runs in a container",
     "damage-file": firstReason(whyNoData),

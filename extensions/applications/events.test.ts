@@ -6,6 +6,7 @@ import { callClosed } from "./schedule/events.js";
 import { candidatePaused } from "./election/events.js";
 import { hostDialled, hostDistrusted, hostListed } from "./outside-service/played-hosts.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
+import { linkOutOfReach } from "./requests/out-of-reach.js";
 import { ruleJudged } from "./rule/events.js";
 import { webhookDelivered, webhookDue } from "./webhooks/events.js";
 
@@ -64,6 +65,7 @@ const events = [
     ids: [1_100_000_042],
     retry: true,
   }),
+  linkOutOfReach.of({ caller: "api", server: "pool", why: "excluded-server" }),
   candidatePaused.of({ thread: 1, paused_ms: 2_000 }),
   ruleJudged.of({
     checked: 3,

@@ -1,4 +1,5 @@
 // Tests applications: their effects, requests, elections and schedules, and rules of their own.
+import { all } from "../../checker/index.js";
 import type { Extension } from "../../library/extension.js";
 import { running } from "./running.js";
 import { election } from "./election/workload.js";
@@ -22,6 +23,7 @@ import { hostDialled, hostDistrusted, hostListed, playedHostsChecker } from "./o
 import { candidatePaused } from "./election/events.js";
 import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
+import { linkOutOfReach, linksChecker } from "./requests/out-of-reach.js";
 import { ruleJudged } from "./rule/events.js";
 import { hitLanded, matrixJudged } from "./cells/events.js";
 import { webhookDelivered, webhookDue } from "./webhooks/events.js";
@@ -48,6 +50,7 @@ export const extension = {
     hostDistrusted,
     requestKindSeen,
     requestBroken,
+    linkOutOfReach,
     candidatePaused,
     ruleJudged,
     hitLanded,
@@ -56,6 +59,6 @@ export const extension = {
     webhookDelivered,
   ],
   causes: [firstIdCause, slowLeaderCause, noHandoverCause],
-  ofEvents: playedHostsChecker,
+  ofEvents: all(playedHostsChecker, linksChecker),
   ...running,
 } satisfies Extension;

@@ -1,10 +1,9 @@
 // What `minos init` sets up for a compose file or for manifests, and which commands it tells the user to run next. With
 // --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { parse } from "yaml";
 import { firstHuntOption, type Setup } from "../../../cli/index.js";
-import { isInstalledInImage, orElse, packageInfo, UsageError } from "../../../common/index.js";
+import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 import { workflowFor, type SetUpSteps } from "./init-workflow.js";
@@ -68,8 +67,11 @@ export interface ProjectFlags extends ClientChoice {
   readonly allow?: string;
 }
 
-/** Plans the setup in the folder `path` for a compose file, or several with commas between them. Throws UsageError. */
-export function composeSetup(compose: string, flags: ProjectFlags, path: string) {
+/**
+ * Plans the setup in the folder `path` for a compose file, or several with commas between them. The workflow runs the matrix only
+ * with `hasBreakableLink`, because the matrix breaks the requests between services. Throws UsageError.
+ */
+export function composeSetup(compose: string, flags: ProjectFlags, path: string, hasBreakableLink = false) {
   const files = compose.split(",");
   const missing = files.find((file) => !existsSync(file) || !statSync(file).isFile());
   if (missing !== undefined)
@@ -80,8 +82,7 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
     options: { compose: relativeFiles, profile: flags.profile },
     runsInImageOnMac: true,
   });
-  // The matrix breaks the requests between services, so it needs at least two.
-  const hunt = flags.test === "effects" && servicesIn(files).size > 1 ? "firstDepth" : "search";
+  const hunt = flags.test === "effects" && hasBreakableLink ? "firstDepth" : "search";
   const workflow = language ? [workflowFor(resolve(path), language.setUp, hunt)] : [];
 
   return {
@@ -97,13 +98,6 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
       testsEffects: flags.test === "effects",
     },
   };
-}
-
-/** The workflow is written even if Docker Compose is missing, so the files are read without it. A damaged one is refused later. */
-function servicesIn(files: readonly string[]): ReadonlySet<string> {
-  const namesIn = (file: string) =>
-    Object.keys((parse(readFileSync(file, "utf8"), { logLevel: "error" }) as { services: object }).services);
-  return new Set(files.flatMap((file) => orElse([], () => namesIn(file))));
 }
 
 /** The next steps run in the new folder, so their paths start there. */

@@ -35,15 +35,18 @@ test.each([
 );
 
 test.each([
-  ["{ services: { api: { image: a }, db: { image: b } } }", "--nemesis first-depth --seed 1 --budget 5m"],
-  [composeFile, "--budget 5m"],
-])("for the effects of %s, the workflow hunts with %s", (compose, options) => {
-  const { cwd } = folderWith({ "compose.yml": compose });
+  ["a", true, "--nemesis first-depth --seed 1 --budget 5m"],
+  ["no", false, "--budget 5m"],
+])(
+  "for the effects of a project with %s link that can be broken (%s), the workflow hunts with %s",
+  (_, canBreak, options) => {
+    const { cwd } = folderWith({ "compose.yml": composeFile });
 
-  const { written } = composeSetup(join(cwd, "compose.yml"), { test: "effects" }, cwd);
+    const { written } = composeSetup(join(cwd, "compose.yml"), { test: "effects" }, cwd, canBreak);
 
-  expect(written.get(".github/workflows/minos.yml")).toContain(`hunt: ${options}\n`);
-});
+    expect(written.get(".github/workflows/minos.yml")).toContain(`hunt: ${options}\n`);
+  },
+);
 
 test("in a subfolder of a repository, the workflow goes to the root, and all its paths lead to that folder", async () => {
   const { cwd } = folderWith({ ".git": "", "apps/shop/compose.yml": composeFile });

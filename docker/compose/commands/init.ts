@@ -16,7 +16,7 @@ import { ClusterError } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { failureOf } from "../../../run/index.js";
 import { minosFileOf } from "../file/files.js";
-import { composeFileIn, writeRoles } from "../index.js";
+import { composeFileIn, hasBreakableLink, writeRoles } from "../index.js";
 import { documentFromImage, imageFor } from "./hand-over.js";
 import { composeSetup, type ProjectFlags } from "./init-project.js";
 import { languageNames, subjectNames, withAnswers } from "./init-questions.js";
@@ -72,7 +72,11 @@ export async function initProject(path: string, flags: ProjectFlags, terminal: T
       return moduleSetup(directory);
     }
 
-    const { options, guide, source, ...setup } = composeSetup(file, await withAnswers(flags, terminal), path);
+    const answered = await withAnswers(flags, terminal);
+    const choice = { file: file.split(","), profiles: flags.profile?.split(","), allow: flags.allow?.split(",") };
+    // The workflow is written even if Docker Compose is missing. The search for roles reports that, and any damaged file.
+    const canBreak = answered.test === "effects" && (await hasBreakableLink(choice).catch(() => false));
+    const { options, guide, source, ...setup } = composeSetup(file, answered, path, canBreak);
     return {
       ...setup,
       project: {

@@ -7,7 +7,7 @@
 // 1. Set aside the services that are plainly no part of the system: monitors, tools, and jobs, which do one task and
 //    exit.
 // 2. Among the rest, choose one program as the servers: first by the calls (docker/compose/roles/calls.ts), and then by names.
-// 3. The servers and all services that belong with them are the nodes, except for load balancers.
+// 3. The servers and all services that belong with them are the nodes, except for the load balancers in front.
 //
 // For example, with three Kafka brokers, ZooKeeper and a web UI, step 1 sets the UI aside, step 2 prefers the brokers
 // to their coordinator, and step 3 makes nodes of the brokers and ZooKeeper. A service gets faults unless there is
@@ -84,9 +84,13 @@ export function guessRoles(
     );
 
   // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
+  // A pool or a proxy that the system itself calls does get them, or no request through it could be broken.
   const eligible = remaining.filter((facts) => system.has(facts) && names.includes(facts.name));
   const withoutBalancers = eligible.filter(
-    (facts) => !facts.isNamedLike("balancer") || isPartOfApplication(facts, remaining),
+    (facts) =>
+      !facts.isNamedLike("balancer") ||
+      isPartOfApplication(facts, remaining) ||
+      (!servers.includes(facts) && isInnerProxy(facts, eligible)),
   );
   const nodes = withoutBalancers.length > 0 ? withoutBalancers : eligible;
   return { nodes: namesOf(nodes), servers: statedServers ?? namesOf(servers), reasons };

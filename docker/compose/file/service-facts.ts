@@ -71,6 +71,9 @@ const variablesOf = ({ environment }: Service): readonly string[] =>
   Object.entries(environment ?? {}).map((pair) => pair.join(" "));
 const imageOf = ({ image, build }: Service): string => JSON.stringify([image, build]);
 
+/** The command of a service, and each of its variables as a name and a value with a space between them. */
+export const settingsOf = (service: Service): readonly string[] => [commandOf(service), ...variablesOf(service)];
+
 export const hasSetupCommand = (service: Service): boolean => setupCommandWords.test(wordsIn(commandOf(service)));
 
 /** Returns a text that is equal for services with the same image, program and networks. */

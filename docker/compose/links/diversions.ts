@@ -3,8 +3,13 @@
 // The relay listens on the gateway of a network that both nodes share. The caller's packet filter redirects its new
 // connections there, and resets those that exist. The caller goes on dialling the same name and address, so it needs no
 // setting, and its check of a certificate still succeeds.
+//
+// This machine has an address in an internal network too, although no route leads through it. The relay passes only the caller's
+// connections on, and only to the callee, so the caller reaches nothing that it could not reach before.
+import { networkInterfaces } from "node:os";
+import type Docker from "dockerode";
 import { allOrFirstError } from "../../../common/index.js";
-import { ClusterError, linkName, nodeName } from "../../../cluster/index.js";
+import { ClusterError, linkName } from "../../../cluster/index.js";
 import type {
   BreakOptions,
   DirectedLink,
@@ -14,43 +19,16 @@ import type {
 } from "../../../cluster/index.js";
 import type { RequestTrace } from "../../../extensions/applications/requests/trace.js";
 import type { LinkRelay } from "../../../extensions/applications/requests/link-relay.js";
-import type { Project } from "../file/project.js";
-import { factsOf, type ServiceFacts } from "../file/service-facts.js";
+import { gatewayOf } from "../outside-service.js";
 import { openPorts } from "../relays.js";
 import type { StartedProject } from "../start.js";
 import type { Filter } from "../packet-filter/filter.js";
 import { filterPort } from "../packet-filter/filter-program.js";
 import { relaysOfLinksTo } from "../../../extensions/applications/requests/relayed-links.js";
 
-/** The services of an application may share an image too, but they run different programs, and a caller keeps no data. */
-const areOneStore = (from: ServiceFacts, to: ServiceFacts): boolean =>
-  from.image === to.image && (from.isDatastore || from.keepsData || from.peers.includes(to.name));
-
-/**
- * Returns the links on which a node calls another as its client. Links within one store are left to the faults
- * of links. An application may name its database only in a file of its own, so a link to a
- * well-known datastore counts even if the compose file shows no use.
- */
-export function callingLinksOf({ model, roles }: Pick<Project, "model" | "roles">): readonly DirectedLink[] {
-  const calls = (from: ServiceFacts, to: ServiceFacts): boolean =>
-    (to.isDatastore && !from.isDatastore) || (from.uses.includes(to.name) && !areOneStore(from, to));
-  // An internal network has no gateway, at which a relay could listen.
-  const networksOf = ({ service }: ServiceFacts): readonly string[] =>
-    Object.keys(service.networks ?? {}).filter((key) => model.networks?.[key]?.["internal"] !== true);
-  const canBeRelayed = (from: ServiceFacts, to: ServiceFacts): boolean =>
-    networksOf(from).some((key) => networksOf(to).includes(key));
-
-  const nodes = factsOf(model, roles.nodes, {});
-  return nodes.flatMap((from) =>
-    nodes
-      .filter((to) => to !== from && calls(from, to) && canBeRelayed(from, to))
-      .map((to) => ({ from: nodeName(from.name), to: nodeName(to.name) })),
-  );
-}
-
 /** What the diversions need of a project that runs. */
 export interface RunningProject {
-  readonly started: () => Promise<StartedProject>;
+  readonly running: Promise<{ readonly docker: Docker; readonly started: StartedProject }>;
   readonly filterOf: (service: string) => Promise<Filter> | undefined;
 }
 
@@ -59,6 +37,9 @@ interface Diversion {
   /** The fields of each request `redirect` that the caller's filter has carried out. */
   readonly redirections: (readonly string[])[];
 }
+
+const isAddressOfMachine = (address: string): boolean =>
+  Object.values(networkInterfaces()).some((entries) => entries?.some((entry) => entry.address === address));
 
 export class Diversions implements ServiceConnections {
   /** The diversions that are in place, by the names of their links. */
@@ -78,18 +59,21 @@ export class Diversions implements ServiceConnections {
     const diversion: Diversion = { relay, redirections: [] };
     this.#active.set(linkName(link), diversion);
 
-    const { filters } = await this.project.started();
+    const { docker, started } = await this.project.running;
+    const { filters } = started;
     const filter = await this.#filterOf(link);
     const callee = filters.get(link.to);
     const ports = openPorts(callee?.State.Pid ?? 0).filter((port) => port !== filterPort);
     const callerNetworks = filters.get(link.from)?.NetworkSettings.Networks ?? {};
 
     // The caller may have resolved the callee's name to its address in any network that they share.
-    for (const [name, { IPAddress: host, Gateway: gateway }] of Object.entries(
-      callee?.NetworkSettings.Networks ?? {},
-    )) {
+    for (const [name, { IPAddress: host, Gateway }] of Object.entries(callee?.NetworkSettings.Networks ?? {})) {
       const caller = callerNetworks[name]?.IPAddress;
-      if (caller === undefined || gateway === "") continue;
+      if (caller === undefined) continue;
+
+      // The engine does not tell a container the gateway of an internal network.
+      const gateway = Gateway || (await gatewayOf(docker, name));
+      if (!isAddressOfMachine(gateway)) continue;
 
       const pairOf = async (port: number) => `${port}:${await relay.listen({ host, port }, gateway, caller)}`;
       const redirection = [host, gateway, ...(await allOrFirstError(ports.map(pairOf)))];
