@@ -29,7 +29,7 @@ export type RequestBreakage = (typeof requestBreakages)[number];
  * - `deadlock`: PostgreSQL or MySQL has chosen the transaction as the victim of a deadlock.
  * - `read-only`: PostgreSQL, MySQL or Redis takes no writes, as during a failover.
  * - `out-of-memory`: Redis has reached its `maxmemory`.
- * - `unavailable`: a server of HTTP says 503.
+ * - `unavailable`: a server of HTTP says 503, or one of gRPC says UNAVAILABLE.
  */
 export const serverErrors = ["deadlock", "read-only", "out-of-memory", "unavailable"] as const;
 export type ServerError = (typeof serverErrors)[number];

@@ -67,7 +67,7 @@ const tlsHandshake: Chunk = ["caller", "\x16\x03\x01\0\x01\x01"];
 test.each<[string, string, readonly Chunk[]]>([
   ["begins with TLS", "encrypted", [tlsHandshake]],
   ["asks PostgreSQL for TLS", "encrypted", [["caller", "\0\0\0\x08\x04\xd2\x16\x2f"], ["server", "S"], tlsHandshake]],
-  ["speaks HTTP/2", "unknown", [["caller", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"]]],
+  ["speaks SSH", "unknown", [["caller", "SSH-2.0-OpenSSH_10.0\r\n"]]],
 ])("a connection that %s is %s, and its requests go by their order", (_, unreadable, chunks) => {
   expect(decoded(chunks).kinds).toEqual([
     { link: "worker>db", kind: `${unreadable} request 1`, moment: "request", unreadable },

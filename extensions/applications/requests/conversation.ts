@@ -13,7 +13,15 @@ import type { Reading } from "./keys.js";
 import type { Sighting } from "./kinds.js";
 import { possibleKeysIn } from "./possible-keys.js";
 import { protocolOf } from "./protocols/index.js";
-import { beginsTls, LostPlace, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
+import {
+  beginsTls,
+  LostPlace,
+  type Decoder,
+  type Frame,
+  type Message,
+  type Protocol,
+  type Side,
+} from "./protocols/protocol.js";
 import { errorsOf, type Refusal } from "./protocols/refusal.js";
 import { insertsInOrder, tableOf } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
@@ -39,6 +47,8 @@ export interface Passage extends Sighting {
   /** The ids that were not known before this passage's request was answered, as when a poll hands out a job. */
   readonly idsOfAnswer: readonly number[];
   readonly request: OpenRequest;
+  /** Whether the request certainly changes nothing. */
+  readonly isRead: boolean;
   /** How the request can get each of its `errors`. */
   readonly refusals: readonly Refusal[];
   /** Where it lies in the bytes that were given to `read`. `start` is 0 if it began in earlier ones. */
@@ -74,6 +84,7 @@ const union = (first: readonly number[], second: readonly number[], max = maxIds
 export class Conversation {
   /** The number of the connection. A connection that is opened later has a greater one. */
   readonly number: number;
+  #protocol: Protocol | undefined;
   #decoder: Decoder | undefined;
   #unreadable: Unreadable | undefined;
   /** For each side, the bytes of its incomplete frame, and the earlier frames of its incomplete message. */
@@ -103,14 +114,15 @@ export class Conversation {
     return this.#unanswered.length === 0 && this.#transaction === null;
   }
 
-  /** How many of the bytes that a side has sent are no complete frame yet. */
+  /** How many of the bytes that a side has sent are no complete frame yet, or no complete request that could be refused. */
   unfinishedLength(side: Side): number {
-    return this.#unread[side].bytes.length;
+    return this.#unread[side].bytes.length + (side === "caller" ? (this.#decoder?.refusableLength ?? 0) : 0);
   }
 
-  /** How many unanswered requests are older than this one, or -1 if it is not awaited any more. */
+  /** How many requests must be answered before this one, or -1 if it is not awaited any more. */
   positionOf(request: OpenRequest): number {
-    return this.#unanswered.findIndex((unanswered) => unanswered.request === request);
+    const position = this.#unanswered.findIndex((unanswered) => unanswered.request === request);
+    return this.#unanswered[position]?.correlation === undefined ? position : 0;
   }
 
   /**
@@ -118,7 +130,10 @@ export class Conversation {
    * that they complete. That function may mark the request as broken.
    */
   read(side: Side, bytes: Buffer, ageMs = 0, onPassage?: (passage: Passage) => void): void {
-    this.#decoder ??= protocolOf(bytes, side)?.createDecoder();
+    if (this.#decoder === undefined) {
+      this.#protocol = protocolOf(bytes, side);
+      this.#decoder = this.#protocol?.createDecoder((kind) => this.trace.kinds.of(this.link).has(kind));
+    }
     if (this.#decoder === undefined && this.isJoinedLate) return;
 
     const unread = this.#unread[side];
@@ -201,6 +216,7 @@ export class Conversation {
   ): void {
     if (message.type === "ignored") return;
     if (message.type === "data") return this.#addData(content);
+    if (message.type === "cancel") return this.#giveUp(message);
     if (this.#isOutOfStep(message)) return void this.#stopNaming("lost-place");
     if (this.isIdle) this.#hasIdOfKey = false;
 
@@ -217,7 +233,8 @@ export class Conversation {
     if (!this.isJoinedLate) this.trace.learn(this.link, sighting);
     const step = `${this.trace.kinds.of(this.link).name}: ${request.kind}`;
     const idsOfAnswer = message.type === "request" ? [] : sighting.ids.filter((id) => !asked?.knownIds.includes(id));
-    pass({ ...sighting, step, idsOfAnswer, request, refusals });
+    const isRead = this.#protocol?.isRead?.(request.kind) === true;
+    pass({ ...sighting, step, idsOfAnswer, request, isRead, refusals });
 
     if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
     const awaitsAnswer = message.type === "request" && message.isOneWay !== true;
@@ -239,9 +256,14 @@ export class Conversation {
   }
 
   /** The request to which an answer belongs. Undefined if that request was not seen. */
-  #takeUnanswered(answer: Answer): Unanswered | undefined {
+  #takeUnanswered(answer: Pick<Answer, "correlation">): Unanswered | undefined {
     const position = this.#unanswered.findIndex(({ correlation }) => correlation === answer.correlation);
     return position < 0 ? undefined : this.#unanswered.splice(position, 1)[0];
+  }
+
+  #giveUp(cancel: Pick<Answer, "correlation">): void {
+    const asked = this.#takeUnanswered(cancel);
+    if (asked !== undefined) this.trace.record(asked.request);
   }
 
   /** Completes a request with its answer. */

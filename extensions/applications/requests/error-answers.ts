@@ -24,7 +24,7 @@ export const errorAnswers = defineKind("error-answers", {
     ),
   },
   description:
-    "Lets the target answer some requests of other services with an error, and without their effect: a deadlock or a read-only transaction in PostgreSQL and MySQL, `OOM` or `READONLY` in Redis, and 503 over HTTP. See [error answers](applications.md#error-answers).",
+    "Lets the target answer some requests of other services with an error, and without their effect: a deadlock or a read-only transaction in PostgreSQL and MySQL, `OOM` or `READONLY` in Redis, 503 over HTTP, and `UNAVAILABLE` over gRPC. See [error answers](applications.md#error-answers).",
   confirmedOn: "a caller has got such an error",
   confirmedOff: "the relays are gone",
   title: () => "error answers between services",

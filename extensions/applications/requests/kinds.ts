@@ -54,6 +54,10 @@ export class LinkKinds {
     private readonly nowMs: () => number,
   ) {}
 
+  has(kind: string): boolean {
+    return this.#lastSeen.has(kind);
+  }
+
   /** The kind under which a request counts. It is shortened if the link has too many. */
   bounded(kind: string): string {
     return this.#lastSeen.has(kind) || this.#lastSeen.size < maxKindsOfLink ? kind : `${kind.split(" ", 1)[0]} …`;

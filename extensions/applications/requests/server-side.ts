@@ -1,12 +1,12 @@
 // The server's side of a relayed connection (relayed-connection.ts), where a request can get an error in place of its answer.
 //
-// Each of the protocols answers the requests of a connection in their order. So a request that is to be refused waits for its turn,
+// Most protocols answer the requests of a connection in their order. So a request that is to be refused waits for its turn,
 // and those behind it wait too. Its refusal (protocols/refusal.ts) then has the server to itself:
 //
 //   caller   A B C                        answer to A                              error for B     answer to C
 //   server   A       ──►  answer to A     substitute for B  ──►  its failure       C  ──►  answer to C
 import type { Socket } from "node:net";
-import type { AskServer, Refusal } from "./protocols/refusal.js";
+import type { AskServer, Refusal, RefusalOutcome } from "./protocols/refusal.js";
 
 /** A caller may send a request in pieces, as the head and the body of HTTP. The first piece waits this long for the rest. */
 const restOfFrameMs = 20;
@@ -31,6 +31,8 @@ export class ServerSide {
   readonly #waiting: Waiting[] = [];
   /** While a refusal is carried out, this has what the server has sent, and the function that awaits more. */
   #exchange: { received: Buffer; onReceived: () => void } | null = null;
+
+  #rewrite: RefusalOutcome["rewrite"];
 
   /** `deliver` gets the bytes that are meant for the caller. */
   constructor(
@@ -82,7 +84,12 @@ export class ServerSide {
   }
 
   #send(bytes: Buffer): void {
-    if (this.socket.writable) this.socket.write(bytes);
+    try {
+      if (this.socket.writable) this.socket.write(this.#rewrite?.(bytes) ?? bytes);
+    } catch {
+      // Bytes that cannot be rewritten would mean something else to the server.
+      this.socket.destroy();
+    }
   }
 
   #receive(bytes: Buffer): void {
@@ -125,6 +132,7 @@ export class ServerSide {
     const outcome = position() === 0 ? await refusal.carryOut(replaced, ask) : null;
 
     this.#exchange = null;
+    this.#rewrite = outcome?.rewrite ?? this.#rewrite;
     this.#waiting.shift();
     onOutcome(outcome?.isRefused === true);
     if (outcome === null) this.#send(replaced);

@@ -10,7 +10,6 @@ import { refusalOfIdMs } from "../../outside-service/refused-ids.js";
 import { outsideServiceOf } from "../../outside-service/service.js";
 import type { Passage } from "../../requests/conversation.js";
 import { LinkRelay } from "../../requests/link-relay.js";
-import { isWrite } from "../../requests/protocols/sql.js";
 import type { Break } from "../../requests/relayed-connection.js";
 import type { RequestTrace } from "../../requests/trace.js";
 import { kindOfWebhook, webhookTroubles, type DueWebhook } from "../../webhooks/events.js";
@@ -32,13 +31,6 @@ export interface HitsOptions {
   /** Whether an id may still have work at the node of its latest step. */
   readonly isUnderWay: (followed: FollowedId) => boolean;
 }
-
-/** A query that calls a function may write, as those of job queues do. */
-const query = /^select\b.*\bfrom (?![\w."]+ ?\()/i;
-const readingCommand =
-  /^(?:GET|HEAD|MGET|HM?GET|HGETALL|H?EXISTS|P?TTL|TYPE|[LHX]LEN|[SZ]CARD|[LZX]RANGE\w*|ZSCORE|S(?:IS)?MEMBERS?|WATCH|find|SHOW)\b/;
-
-const isRead = (kind: string): boolean => readingCommand.test(kind) || (query.test(kind) && !isWrite(kind));
 
 const breakagesOfRelay: Partial<Record<Breakage, RequestBreakage>> = {
   "error-answer": "error-answer",
@@ -167,7 +159,7 @@ export class Hits {
       kind: redacted(kind),
       node: link.from,
       errorCount: errors.length,
-      isRead: isRead(kind),
+      isRead: passage.isRead,
       hasAnswer: false,
     };
 

@@ -61,11 +61,23 @@ const maxEmptyBodyBytes = 128;
 /** Matches a text of JSON without any value, such as `[]` or `{"jobs": [], "next": null}`, and a short word such as `OK`. */
 const emptyBody = /^(?:(?:[\s[\]{},]|"[^"]*"\s*:|""|null|false|0)*|\w{1,4}\s?)$/;
 
-function saysNothing(head: string, body: Buffer): boolean {
+export function saysNothing(body: Buffer, encoding: string | undefined): boolean {
   if (body.length > maxEmptyBodyBytes) return false;
 
-  const text = body.length === 0 ? "" : textOf(body, headerOf(head, "content-encoding"));
+  const text = body.length === 0 ? "" : textOf(body, encoding);
   return text !== null && emptyBody.test(text);
+}
+
+/** The services of AWS, such as SQS, have one path, and name the action in the header `x-amz-target` or in the body. */
+export function kindOfRequest(
+  method: string,
+  target: string,
+  actionInHeader: string | undefined,
+  body: Buffer,
+): string {
+  const [path = ""] = target.split("?", 1);
+  const action = actionInHeader ?? /(?:^|&)Action=(\w+)/.exec(body.toString("latin1"))?.[1] ?? "";
+  return `${method} ${nameWithoutValues(path)} ${action}`.trim();
 }
 
 /** A body whose chunks keep coming for this long is a stream of events, as that of a watch is. */
@@ -83,14 +95,11 @@ class HttpDecoder implements Decoder {
     const body = head === null ? null : bodyOf(head, bytes);
     if (head === null || body === null) return null;
 
-    const [, method, path = ""] = /^([A-Z]+) ([^? ]*)/.exec(head) ?? [];
+    const [, method, target = ""] = /^([A-Z]+) (\S*)/.exec(head) ?? [];
     if (method === undefined) throw new LostPlace("this is no request of HTTP");
     if (method === "CONNECT") throw new Error("the connection is a tunnel from here on");
 
-    // The services of AWS, such as SQS, have one path, and name the action elsewhere.
-    const formField = /(?:^|&)Action=(\w+)/.exec(body.data.toString("latin1"))?.[1];
-    const action = headerOf(head, "x-amz-target") ?? formField ?? "";
-    const kind = `${method} ${nameWithoutValues(path)} ${action}`.trim();
+    const kind = kindOfRequest(method, target, headerOf(head, "x-amz-target"), body.data);
     this.#unanswered.push(kind);
     const refusals = [unavailable(head, headerOf(head, "connection") ?? "", body.end)];
     return { length: body.end, message: { type: "request", kind, refusals } };
@@ -124,7 +133,7 @@ class HttpDecoder implements Decoder {
         message: hasEvents ? { type: "push", kind: `event of ${kind}` } : ignored,
         isChunked: isChunked(head),
       };
-    const hasData = status < 300 && !saysNothing(head, body.data);
+    const hasData = status < 300 && !saysNothing(body.data, headerOf(head, "content-encoding"));
     return { length: body.end, message: { type: "answer", summary: String(status), hasData } };
   }
 
@@ -140,4 +149,5 @@ class HttpDecoder implements Decoder {
 export const http: Protocol = {
   recognises: (bytes, side) => side === "caller" && /^[A-Z]+ \S+ HTTP\/1/.test(bytes.toString("latin1", 0, 8_192)),
   createDecoder: () => new HttpDecoder(),
+  isRead: (kind) => /^(?:GET|HEAD) /.test(kind),
 };

@@ -65,4 +65,5 @@ export const mongodb: Protocol = {
   recognises: (bytes, side) =>
     side === "caller" && bytes.length > headerLength && Object.values(opcodes).includes(bytes.readUInt32LE(12)),
   createDecoder: () => ({ caller: (bytes) => frameOf(bytes, requestOf), server: (bytes) => frameOf(bytes, answerOf) }),
+  isRead: (kind) => /^find\b/.test(kind),
 };

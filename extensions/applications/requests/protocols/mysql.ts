@@ -24,7 +24,14 @@ import {
   type Message,
   type Protocol,
 } from "./protocol.js";
-import { preparation, SqlSession, statementWithoutValues, unknownStatement, type Dialect } from "./sql.js";
+import {
+  isReadingStatement,
+  preparation,
+  SqlSession,
+  statementWithoutValues,
+  unknownStatement,
+  type Dialect,
+} from "./sql.js";
 
 const capabilities = { compress: 0x20, tls: 0x800, noEof: 0x100_0000, queryAttributes: 0x800_0000 };
 const statuses = { inTransaction: 0x1, moreResults: 0x8, hasCursor: 0x40, noEscapes: 0x200 };
@@ -302,4 +309,5 @@ export const mysql: Protocol = {
   recognises: (bytes, side) =>
     side === "server" && bytes[4] === protocolVersion && bytes.readUInt32LE(0) === bytes.length - 4,
   createDecoder: () => new MysqlDecoder(),
+  isRead: isReadingStatement,
 };

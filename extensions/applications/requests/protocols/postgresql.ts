@@ -23,7 +23,7 @@ import {
 import { PostgresqlRefusals } from "./postgresql-errors.js";
 import type { Refusal } from "./refusal.js";
 import { CallerValues, valuesOfServer } from "./postgresql-values.js";
-import { preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
+import { isReadingStatement, preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
 
 /** The first frames of a caller have no type, but a version. That of the requests for TLS or a cancellation is 1234. */
 const versions = { startup: 3, special: 1234 };
@@ -237,4 +237,5 @@ export const postgresql: Protocol = {
     return bytes.readUInt32BE(0) === bytes.length && Object.values(versions).includes(bytes.readUInt16BE(4));
   },
   createDecoder: () => new PostgresqlDecoder(),
+  isRead: isReadingStatement,
 };

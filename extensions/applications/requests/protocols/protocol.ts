@@ -31,6 +31,8 @@ export type Message =
     } & Correlated)
   /** Data that belongs to the oldest unanswered request, as the rows of a bulk load do. */
   | { readonly type: "data" }
+  /** The caller has given up a request, which will get no answer. */
+  | ({ readonly type: "cancel" } & Required<Correlated>)
   | { readonly type: "push"; readonly kind: string }
   /** Something that is not worth a fault, such as a heartbeat. */
   | { readonly type: "ignored" };
@@ -55,12 +57,20 @@ export interface Frame {
  * Reads the frames of one connection. Each method gets the unread bytes of its side, and returns their first frame, or
  * null if that is not complete yet. It throws if it cannot read the connection any further.
  */
-export type Decoder = Readonly<Record<Side, (bytes: Buffer, timeMs: number) => Frame | null>>;
+export type Decoder = Readonly<Record<Side, (bytes: Buffer, timeMs: number) => Frame | null>> & {
+  /** How many of the caller's latest bytes are complete frames of an incomplete request, which could still be refused as a whole. */
+  readonly refusableLength?: number;
+};
+
+/** Whether the link has carried a kind of request before, on any of its connections. */
+export type IsKnownKind = (kind: string) => boolean;
 
 export interface Protocol {
   /** Whether a connection that begins with these bytes speaks the protocol. */
   recognises(bytes: Buffer, side: Side): boolean;
-  createDecoder(): Decoder;
+  createDecoder(isKnownKind: IsKnownKind): Decoder;
+  /** Whether a request of this kind certainly changes nothing. Without this function, any request may. */
+  readonly isRead?: (kind: string) => boolean;
 }
 
 /** The kind of all that a connection sends until the server has accepted it. */

@@ -147,7 +147,11 @@ class RedisDecoder implements Decoder {
   }
 }
 
+const readingCommand =
+  /^(?:M?GET|HM?GET|HGETALL|H?EXISTS|P?TTL|TYPE|[LHX]LEN|[SZ]CARD|[LZX]RANGE\w*|ZSCORE|S(?:IS)?MEMBERS?|WATCH)\b/;
+
 export const redis: Protocol = {
   recognises: (bytes, side) => side === "caller" && /^\*\d+\r\n/.test(bytes.toString("latin1", 0, 12)),
   createDecoder: () => new RedisDecoder(),
+  isRead: (kind) => readingCommand.test(kind),
 };

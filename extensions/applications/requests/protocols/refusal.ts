@@ -22,6 +22,8 @@ export interface RefusalOutcome {
   /** False if the answer is the server's own, as for a script that has turned out to write nothing. */
   readonly isRefused: boolean;
   readonly closesConnection?: boolean;
+  /** Turns all further bytes of the caller into those for the server, if the server's state has come to differ from the caller's. */
+  readonly rewrite?: (bytes: Buffer) => Buffer;
 }
 
 /** One way to answer one request with an error. */
@@ -30,7 +32,7 @@ export interface Refusal {
   /** How many bytes at the end of the request it replaces. It is too late once one of them has reached the server. */
   readonly length: number;
   /**
-   * Is called with those bytes when all earlier requests are answered, and no later one has been sent. Resolves to null if the
+   * Is called with those bytes when all earlier requests are answered or can be answered later, and no later one has been sent. Resolves to null if the
    * server must get them after all.
    */
   carryOut(replaced: Buffer, ask: AskServer): Promise<RefusalOutcome | null>;

@@ -75,6 +75,12 @@ const write =
 /** Whether a kind is a statement that writes, or the commit of one. */
 export const isWrite = (kind: string): boolean => write.test(kind);
 
+/** A query that calls a function may write, as those of job queues do. */
+const query = /^select\b.*\bfrom (?![\w."]+ ?\()/i;
+
+export const isReadingStatement = (kind: string): boolean =>
+  /^SHOW\b/.test(kind) || (query.test(kind) && !isWrite(kind));
+
 /** Whether a request adds a row, or a document of MongoDB, each time that it succeeds. An upsert does not. */
 export const isPlainInsert = (kind: string): boolean =>
   /^(?:with .*\b)?insert /i.test(kind) && !/\b(?:on conflict|on duplicate key|insert ignore)\b/i.test(kind);

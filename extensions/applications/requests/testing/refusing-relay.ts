@@ -41,5 +41,5 @@ export async function refusingRelay(serverPort: number, error: ServerError) {
     });
   };
   const refusedKinds = () => requests.filter(({ broken }) => broken === "error-answer").map(({ kind }) => kind);
-  return { port: (listener.address() as AddressInfo).port, failing, refusedKinds };
+  return { port: (listener.address() as AddressInfo).port, failing, refusedKinds, requests };
 }
