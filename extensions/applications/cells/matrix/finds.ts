@@ -4,6 +4,7 @@ import { actsAtAnswer, costOf, isKill, isOfWebhook, isSameStep, keyOfStep, type 
 import type { CellFind, Symptom } from "../events.js";
 import { siteOf, storyOf } from "../story.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
+import { outerCauses } from "./chains.js";
 import { groupFailures, isLoss, spentRescueOf } from "./group.js";
 import { stepsOfCaller, type UsualWay } from "./ways.js";
 
@@ -70,7 +71,23 @@ function inOrderOfWay(steps: readonly WayStep[], way: UsualWay | undefined): rea
   return distinct.toSorted((first, second) => positionOf(first) - positionOf(second));
 }
 
-function findOf(group: readonly JudgedCell[], ways: readonly UsualWay[]): CellFind {
+/** The failed cells with one cause. Those in `behind` lie further down a chain of calls (chains.ts), and say nothing about its place. */
+interface Group {
+  readonly group: readonly JudgedCell[];
+  readonly behind: readonly JudgedCell[];
+}
+
+function groupsOf(results: readonly JudgedCell[], ways: readonly UsualWay[]): readonly Group[] {
+  const causes = outerCauses(results);
+  const direct = results.filter((result) => !causes.has(result));
+
+  return groupFailures(direct, ways).map((group) => ({
+    group,
+    behind: [...causes].flatMap(([result, cause]) => (group.includes(cause) ? result : [])),
+  }));
+}
+
+function findOf({ group, behind }: Group, ways: readonly UsualWay[]): CellFind {
   const ranked = bestFirst(group);
   const best = itemAt(ranked, 0);
   const symptom: Symptom = itemAt(best.failures, 0).symptom ?? { class: "" };
@@ -99,24 +116,24 @@ function findOf(group: readonly JudgedCell[], ways: readonly UsualWay[]): CellFi
     symptom,
     window,
     cell: best.cell,
-    cells: ranked.map(({ cell }) => cell),
+    cells: [...ranked, ...behind].map(({ cell }) => cell),
     repeats: repeats.length,
     failures: repeats.filter((attempt) => best.failures.includes(attempt)).length,
     is_confirmed: isRepeated(best),
-    ids: ranked.flatMap(({ failures }) => failures.flatMap(({ failedIds }) => failedIds)),
+    ids: [...ranked, ...behind].flatMap(({ failures }) => failures.flatMap(({ failedIds }) => failedIds)),
     story: storyOf(symptom, best.cell, crashWindow, kills),
   };
 }
 
 export const findsOf = (results: readonly JudgedCell[], ways: readonly UsualWay[]): readonly CellFind[] =>
-  groupFailures(results, ways).map((group) => findOf(group, ways));
+  groupsOf(results, ways).map((group) => findOf(group, ways));
 
 /**
  * The repeats that the finds still need, with a cell listed once for each. Besides those that confirm a find, each failed cell that another id's
  * hit may have struck gets one, because a cell with a wrong cause would widen a window or join two finds.
  */
 export function repeatsOf(results: readonly JudgedCell[], ways: readonly UsualWay[]): readonly PlacedCell[] {
-  return groupFailures(results, ways).flatMap((group) => {
+  return groupsOf(results, ways).flatMap(({ group }) => {
     const repeated = group.filter(isRepeated);
     const isSettled = repeated.some(alwaysFails) || repeated.length >= maxRepeatedCells;
     const untried = bestFirst(group).filter(
