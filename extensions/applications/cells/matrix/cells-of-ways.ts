@@ -24,6 +24,12 @@ import { goalsOf, stepsOfCaller, type TakenStep, type UsualWay } from "./ways.js
 const ofEffects: readonly Breakage[] = ["answer-lost", "failed-after", "held", "refused-long", "refused-for-good"];
 const errors: readonly Breakage[] = ["error-answer", "other-error"];
 
+/** Whether a service only passes on what it is asked, as a pool does. To its callers, its kill is a lost request or answer. */
+const onlyForwards = (service: string, steps: readonly TakenStep[]): boolean =>
+  stepsOfCaller(steps, service).every(({ step: { kind } }) =>
+    steps.some(({ step }) => step.server === service && step.kind === kind),
+  );
+
 /** The ways to break one of the `steps`. */
 function breakagesOf(taken: TakenStep, steps: readonly TakenStep[]): readonly Breakage[] {
   const { step, hasRequest, hasAnswer, errorCount, persists } = taken;
@@ -36,11 +42,15 @@ function breakagesOf(taken: TakenStep, steps: readonly TakenStep[]): readonly Br
   const atAnswer: readonly Breakage[] = persists ? ["answer-lost", "held"] : ["answer-lost"];
   const ofCall = persists ? ofEffects : [];
 
+  const kills = [
+    ...(hasRequest && persists ? (["killed-before"] as const) : []),
+    ...(hasAnswer && next?.hasRequest !== true ? (["killed-after"] as const) : []),
+  ];
+
   return [
     ...atRequest,
     ...(step.server === outsideServer ? ofCall : atAnswer.filter(() => hasAnswer)),
-    ...(hasRequest && persists ? (["killed-before"] as const) : []),
-    ...(hasAnswer && next?.hasRequest !== true ? (["killed-after"] as const) : []),
+    ...(onlyForwards(step.caller, steps) ? [] : kills),
   ];
 }
 

@@ -1,8 +1,9 @@
 // A flaw is blamed on the caller that has it, although hits further down its chain of calls show it too.
 import { expect, test } from "vitest";
-import { nameOfStep, type Breakage } from "../cell.js";
+import { isKill, nameOfStep, type Breakage } from "../cell.js";
 import { attemptAt, hit, lost, taken, waysWith } from "../testing/made-up-matrix.js";
 import { judgeCells, type Attempt } from "./attempts.js";
+import { firstHitsOf } from "./cells-of-ways.js";
 import { findsOf } from "./finds.js";
 
 const charge = "orders>billing Charge";
@@ -41,4 +42,12 @@ test("a kill after the outer call was answered is a find of its own", () => {
 
 test("a loss that only the inner side of a pool shows is still a find", () => {
   expect(findsAmong([forwarded, "request-lost"])).toEqual([[["pool>db: INSERT INTO payments"], 1]]);
+});
+
+test("the requests of a pool are broken, but only the services with steps of their own are killed", () => {
+  const hits = firstHitsOf(waysWith([charge, insert, forwarded])).flatMap(({ cell }) => cell.hits);
+  const callersOf = (some: typeof hits) => [...new Set(some.map(({ step }) => step.caller))];
+
+  expect(callersOf(hits)).toEqual(["orders", "billing", "pool"]);
+  expect(callersOf(hits.filter(({ how }) => isKill(how)))).toEqual(["orders", "billing"]);
 });
