@@ -109,6 +109,10 @@ static bool enter_filters(int keeper_socket) {
     shared->listener = file_listener;
     if (file_listener < 0) return false;
 
+    // A call and its answer each wake the other side, which is much cheaper on the same processor. Linux refuses this
+    // before 6.6, and then only misses the saving.
+    sys(ioctl, file_listener, SECCOMP_IOCTL_NOTIF_SET_FLAGS, SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP);
+
     long sent = send_descriptor(keeper_socket, shared->listener);
     shared->deposit = sent;
     if (sent < 0) return false;
