@@ -70,35 +70,61 @@ export interface Census {
 
 type CachedProcess = { readonly process: MarkedProcess; readonly readAtMs: number };
 
+interface CachedCensus {
+  readonly processes: ReadonlyMap<number, CachedProcess>;
+  readonly takenAtMs: number;
+  /** The newest pid just before the census, if the kernel tells it. */
+  readonly newestPid: number | null;
+}
+
+/** The kernel assigns pids in turn, and does not go through all of them within this time. */
+const shortestTurnMs = 5_000;
+/** How long an unrelated process stays cached, if Minos can tell that its pid has not been given out again. */
+const maxCacheMs = 60_000;
 /**
- * How long a process without a mark stays cached. The cache would be wrong if a process of the run got the same pid
- * meanwhile. But the kernel assigns pids in turn, so it does not reuse one so soon.
+ * The last census of each table. With /proc, the table is always the same object, so the cache works. With ps, each table
+ * is new, and nothing is reused.
  */
-const unmarkedCacheMs = 5_000;
-/**
- * The processes of the last census, for each table. With /proc, the table is always the same object, so the cache
- * works. With ps, each table is new, and nothing is reused.
- */
-const cache = new WeakMap<ProcessTable, ReadonlyMap<number, CachedProcess>>();
+const cache = new WeakMap<ProcessTable, CachedCensus>();
+
+/** Returns a function that tells whether a cached process is still the one that has its pid. Call this after listing the pids. */
+function trustIn(
+  last: CachedCensus | undefined,
+  table: ProcessTable,
+  nowMs: number,
+): (cached: CachedProcess) => boolean {
+  const from = last !== undefined && nowMs - last.takenAtMs < shortestTurnMs ? last.newestPid : null;
+  const to = table.newestPid?.() ?? null;
+  if (from === null || to === null) return ({ readAtMs }) => nowMs - readAtMs < shortestTurnMs;
+
+  const isNew = (pid: number): boolean => (from <= to ? from < pid && pid <= to : from < pid || pid <= to);
+  return ({ process: { pid }, readAtMs }) => !isNew(pid) && nowMs - readAtMs < maxCacheMs;
+}
 
 /**
- * Lists all processes. To save time, it rereads unmarked ones only every few seconds. If the caller cares only for one
- * `run`, the same holds for the processes of all other runs.
+ * Lists all processes. To save time, it seldom rereads unmarked ones. If the caller cares only for one `run`, the same
+ * holds for the processes of all other runs.
  */
 export function takeCensus(table: ProcessTable, run?: Mark["run"]): Census {
   const nowMs = performance.now();
-  const newCache = new Map<number, CachedProcess>();
-  let hasMissed = false;
+  const last = cache.get(table);
+  const newestPid = table.newestPid?.() ?? null;
+  const pids = table.pids();
+  const isTrusted = trustIn(last, table, nowMs);
 
-  for (const pid of table.pids()) {
-    const earlier = cache.get(table)?.get(pid);
-    // A process without a mark stays unrelated, unless it is a child of Minos. Such a child may get its mark later,
-    // because it has Minos' environment until it executes its program.
-    const knownRun = earlier?.process.mark?.run;
-    const isForeign = knownRun === undefined || (run !== undefined && knownRun !== run);
-    const isUnrelated = earlier !== undefined && isForeign && earlier.process.parent !== process.pid;
-    if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
-      newCache.set(pid, earlier);
+  // A mark stays as it is, except in a child of Minos, which has Minos' own mark or none until it executes its program.
+  const ownRun = last?.processes.get(process.pid)?.process.mark?.run;
+  const hasFinalMark = ({ parent, mark }: MarkedProcess): boolean =>
+    parent !== process.pid || (mark !== null && mark.run !== ownRun);
+  const isForeign = ({ mark }: MarkedProcess): boolean => mark === null || (run !== undefined && mark.run !== run);
+
+  const processes = new Map<number, CachedProcess>();
+  let hasMissed = false;
+  for (const pid of pids) {
+    const earlier = last?.processes.get(pid);
+    const isUnrelated = earlier !== undefined && isForeign(earlier.process) && hasFinalMark(earlier.process);
+    if (isUnrelated && isTrusted(earlier)) {
+      processes.set(pid, earlier);
       continue;
     }
 
@@ -108,15 +134,15 @@ export function takeCensus(table: ProcessTable, run?: Mark["run"]): Census {
       continue;
     }
 
-    const isMarkKnown = earlier?.process.startTime === facts.startTime && facts.parent !== process.pid;
+    const isMarkKnown = earlier?.process.startTime === facts.startTime && hasFinalMark(earlier.process);
     const mark = isMarkKnown
       ? earlier.process.mark
       : (markOfLimit(table.residentLimitOf(pid)) ?? markOfEnvironment(table.environmentOf(pid)));
-    newCache.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });
+    processes.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });
   }
 
-  cache.set(table, newCache);
-  return { processes: [...newCache.values()].map((cached) => cached.process), hasMissed };
+  cache.set(table, { processes, takenAtMs: nowMs, newestPid });
+  return { processes: [...processes.values()].map((cached) => cached.process), hasMissed };
 }
 
 /** The processes that satisfy `isOurs`, and all their descendants. */
@@ -124,8 +150,7 @@ export function withDescendants<T extends ProcessFacts>(
   all: readonly T[],
   isOurs: (facts: T) => boolean,
 ): readonly T[] {
-  const children = new Map<number, T[]>();
-  for (const facts of all) children.set(facts.parent, [...(children.get(facts.parent) ?? []), facts]);
+  const children = Map.groupBy(all, ({ parent }) => parent);
 
   const found = new Set<T>();
   const add = (facts: T): void => {

@@ -17,6 +17,8 @@ export interface ProcessFacts {
 /** A view of the machine's processes. Every fact in it was read after the table was asked for. */
 export interface ProcessTable {
   pids(): readonly number[];
+  /** The pid that the kernel has given out last, to a process or a thread. Null or absent if it does not tell. */
+  newestPid?(): number | null;
   /** Null when there is no such process. */
   factsOf(pid: number): ProcessFacts | null;
   /** The program and its arguments, joined by spaces. The environment may follow. */

@@ -20,6 +20,7 @@ const closedInode = "0";
 /** A table that holds no data, and reads each fact from /proc when it is asked for. */
 const liveTable: ProcessTable = {
   pids: listPids,
+  newestPid: () => Number(readText("/proc/sys/kernel/ns_last_pid")) || null,
   factsOf: readProcess,
   commandOf: (pid) => readText(`/proc/${pid}/cmdline`)?.replaceAll("\0", " ") ?? "",
   environmentOf: (pid) => readText(`/proc/${pid}/environ`)?.split("\0") ?? [],
