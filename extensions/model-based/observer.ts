@@ -3,7 +3,7 @@
 import { affectedNodes, type Checker, type ProgressSubject } from "../../checker/index.js";
 import { servingOf, type NodeName, type Serving } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
-import { runnerEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { runnerEvents, type FaultEvent, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import type { TimeForChecks } from "../../nemesis/index.js";
 import { boundOf, signalOfWait } from "../../run/index.js";
 import type { Check, CheckContext, CheckOutcome, FinalReads, LoadContext } from "../../run/index.js";
@@ -23,7 +23,9 @@ import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./v
 
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
-const idleEveryMs = 1_000;
+const idleEveryMs = 3_000;
+/** Faults that reach the same stage within this time share one burst. */
+const sameMomentNs = 200e6;
 
 export function observe(run: RunContext): Observer | null {
   const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
@@ -58,6 +60,8 @@ class ModelObserver implements Observer {
   /** Null in a run without trials. */
   #checks: CheckContext | null = null;
   #hasStalled = false;
+  /** When each stage of a fault last got a burst. */
+  readonly #burstNsByStage = new Map<FaultEvent["stage"], TimeNs>();
   /** Whether the audit after the latest trial was incomplete. Its cause may last for good, so the next one is not repeated. */
   #wasAuditIncomplete = false;
 
@@ -113,7 +117,7 @@ class ModelObserver implements Observer {
     if (event.type === "runner" && event.what === "trial-begin") this.#trialBeginsNs.push(event.time);
     if (this.#faultsSeen.see(event)) for (const program of this.#programs) program.disturb();
 
-    if (event.type === "fault") this.#burst(maxOperations.ofBurst, affectedNodes(event));
+    if (event.type === "fault") this.#burstAtFault(event);
     else if (event.type === "node" && event.what === "leader-change") this.#burst(maxOperations.ofBurst, [event.node]);
     else if (event.type === "phase" && (event.phase === "final-read" || event.phase === "end")) this.#loadOver.abort();
   }
@@ -199,6 +203,21 @@ class ModelObserver implements Observer {
   #burst(maxCount: number, concerned: readonly string[] = []): void {
     const nodes = concerned.flatMap((name) => this.#serving.servers.filter((server) => server === name));
     for (const program of this.#programs) program.burst(maxCount, nodes);
+  }
+
+  /**
+   * Operations must be in flight while a fault begins or ends. Its confirmation needs more of them only if it has cut
+   * links, because a leader that is cut off then takes writes that it cannot commit.
+   */
+  #burstAtFault(event: FaultEvent): void {
+    const { stage, spec, time } = event;
+    const isChange = stage === "requested" || stage === "heal-requested";
+    const isCut = stage === "confirmed-on" && event.evidence?.links !== undefined;
+    const hasHadBurst = time < (this.#burstNsByStage.get(stage) ?? -Infinity) + sameMomentNs;
+    if (!(isChange || isCut) || spec.background === true || hasHadBurst) return;
+
+    this.#burstNsByStage.set(stage, time);
+    this.#burst(maxOperations.ofBurst, affectedNodes(event));
   }
 
   async #keepBusy(): Promise<void> {

@@ -12,7 +12,7 @@ import type { TrackedObject } from "./tracked-object.js";
 
 /** How long Minos waits for something that the system has not promised. */
 export const patienceMs = 3_000;
-export const pausesMs = { first: 20, longest: 500 };
+export const pausesMs = { first: 50, longest: 1_000 };
 
 export const isAnswered = ({ outcome }: JournalEntry): boolean => outcome === "ok" || outcome === "unreliable";
 

@@ -42,7 +42,7 @@ const refillEveryMs = 60;
  */
 const maxWatcherSilenceMs = 250;
 /** While the load rests, an open watcher gets few events, and is asked with the first burst after this time. */
-const maxSilenceAtRestMs = 900;
+const maxSilenceAtRestMs = 2_000;
 /** A server may send the past events of a new watcher in rounds. It has mostly done so after this time. */
 const firstEventsMs = 120;
 /**

@@ -10,6 +10,7 @@
 // answer at first and give up a moment later, so one that keeps failing is waited for again when the next trial is due.
 import type { NodeName } from "../../../cluster/index.js";
 import { lackedProcess, type HistoryEvent, type InvokeEvent, type TimeNs } from "../../../history/index.js";
+import { pauseOfRetryMs } from "../load/bursts.js";
 import { signalOfWait, type CheckContext, type CheckOutcome, type Check } from "./check.js";
 import type { ResumedSweep } from "./swept-load.js";
 
@@ -44,9 +45,6 @@ export function eachServesCheck(context: CheckContext): Check | null {
   };
 }
 
-const pollMs = 10;
-/** A resting load sends a burst this often while a server has not answered. */
-const burstEveryMs = 150;
 /** A slow load may not reach every server. The wait ends after this time if the missing ones have had no request. */
 const unaskedMs = 1_000;
 /** After this many failures in a row, a server's earlier answers no longer show that it serves. */
@@ -62,7 +60,7 @@ async function untilEachServes(
   const boundMs = plan.recovery_bound_ms;
   const beganMs = runtime.nowMs();
 
-  for (let burstDueMs = beganMs; !signal.aborted; await runtime.delay(pollMs, signal)) {
+  for (let burstDueMs = beganMs; !signal.aborted; await runtime.delay(sweep.pollMs, signal)) {
     const unswept = sweep.pendingServers();
     const missing = aftermath
       .serversThatMustServe(serving.answering, cluster.nodes)
@@ -82,7 +80,7 @@ async function untilEachServes(
 
     if (nowMs >= burstDueMs) {
       requestBurst();
-      burstDueMs = nowMs + burstEveryMs;
+      burstDueMs = nowMs + pauseOfRetryMs(nowMs - beganMs, boundMs);
     }
   }
   return undefined;

@@ -20,7 +20,7 @@ import type {
   PlannedOperation,
 } from "../../../workloads/index.js";
 import { Sweep } from "./sweep.js";
-import type { Bursts } from "../load/bursts.js";
+import { pauseOfRetryMs, type Bursts } from "../load/bursts.js";
 
 /** One workload of the load. Only its own threads read its keys, because a time-out ends a client and its watcher. */
 export interface SweptWorkload {
@@ -68,6 +68,8 @@ export interface ResumedSweep {
   readonly pendingServers: () => readonly NodeName[];
   /** When a read of a sweep was last answered. */
   readonly answeredMs: () => number;
+  /** How often it pays to look at `pendingServers`. */
+  readonly pollMs: number;
   /** Ends these reads. */
   readonly end: () => void;
 }
@@ -83,11 +85,9 @@ interface SinceFault {
   readonly unread: Set<SweptWorkload>;
 }
 
-const pollEveryMs = { usual: 10, resting: 40 };
+const pollEveryMs = { usual: 10, resting: 80 };
 /** A server that has refused a read of a sweep gets the next one after this many polls. */
 const pollsPerRetry = 5;
-/** While the system does not serve, a resting load tries again after this time, and then less and less often. */
-const burstEveryMs = 150;
 /** A node with damaged files need not answer. It gets this long for its reads once the intact nodes have served. */
 const damagedGraceMs = 2_000;
 
@@ -192,6 +192,7 @@ export class SweptLoad implements Generator {
     return {
       pendingServers: () => (this.#isDone ? [] : (latest?.sweep.pendingServers ?? [])),
       answeredMs: () => this.#sweptMs,
+      pollMs: this.#pollMs,
       end() {
         if (latest !== null) latest.isResumed = false;
       },
@@ -236,7 +237,7 @@ export class SweptLoad implements Generator {
         const withoutReads = [...since.unread].filter(({ readFunctions }) => readFunctions === undefined);
         this.#owingRead = bursts?.loadRests === true ? withoutReads : [];
         bursts?.request("workload");
-        burstDueMs = runtime.nowMs() + burstEveryMs + (runtime.nowMs() - beganMs) / 4;
+        burstDueMs = runtime.nowMs() + pauseOfRetryMs(runtime.nowMs() - beganMs, boundMs);
       }
 
       const pendingRestarted = sweep.pendingServers.filter((node) => restarted.includes(node));

@@ -179,7 +179,7 @@ test("a silent node delays one sweep, is listed as not tested, and is read when 
   expect(await run.sweep()).toBeLessThan(50);
   expect(run.notTested()).toContain("skipped-writes");
   Object.assign(run, { outcomeOf: () => "ok", outputOf: lacking("n3", "once1") });
-  await vi.advanceTimersByTimeAsync(100);
+  await vi.advanceTimersByTimeAsync(200);
   expect(run.live[0]?.message).toMatch(/^n3 lacks once1/);
 });
 
@@ -297,7 +297,7 @@ test.for([
   await world.sweep();
 
   const unreadable = world.keys?.unreadableKeys(() => new Set(), signal);
-  await vi.advanceTimersByTimeAsync(2_200);
+  await vi.advanceTimersByTimeAsync(2_500);
 
   expect(await unreadable).toMatchObject(expected);
 });

@@ -18,6 +18,7 @@ import { keysChanged, partsOf } from "../../../workloads/index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
+import { pauseOfRetryMs } from "../load/bursts.js";
 import { anyReader, WrittenOnceChecker, type Written } from "./written-once-checker.js";
 
 export interface WrittenOnceOptions {
@@ -39,8 +40,10 @@ interface Client {
   readonly failed: Set<Written>;
   /** Whether the client shall write a new key next. */
   isWriteDue?: boolean;
-  /** Ends the sleep of a client that had nothing to do. */
+  /** Ends the sleep of a client that had nothing to do, or whose read has failed. */
   wake?: () => void;
+  /** Since when the client's reads have failed without anything new being asked of it. Absent after a success. */
+  retriesSinceNs?: number | undefined;
   /**
    * Whether a sweep waits for this client. It turns false if the client's node is a follower that refuses reads, or if
    * the client did not finish an earlier sweep in time, as happens when its node was removed from the group. It turns
@@ -308,6 +311,7 @@ export class WrittenOnce {
 
     const giveUpNs = beganNs + maxBoundsOfRetries * boundMs * 1e6;
     this.#isWaitingForFailed = true;
+    this.#wakeClients();
     while (this.#clients.some(needsMoreTries) && driver.now() < giveUpNs && !signal.aborted)
       await runtime.delay(pollMs, signal);
     this.#isWaitingForFailed = false;
@@ -331,7 +335,22 @@ export class WrittenOnce {
   readonly #clientsWithUnread = (): readonly Client[] => this.#clients.filter(({ unread }) => unread.size > 0);
 
   #wakeClients(): void {
-    for (const client of this.#clients) client.wake?.();
+    for (const client of this.#clients) {
+      client.retriesSinceNs = undefined;
+      client.wake?.();
+    }
+  }
+
+  /** Sleeps after a failed read. A node may be down for a whole fault, so the pauses grow until something wakes the client. */
+  async #backOff(client: Client): Promise<void> {
+    const { driver, runtime } = this.options;
+    client.retriesSinceNs ??= driver.now();
+    const pauseMs = pauseOfRetryMs((driver.now() - client.retriesSinceNs) / 1e6, this.test.plan.recovery_bound_ms);
+
+    await new Promise<void>((resolve) => {
+      client.wake = resolve;
+      void runtime.delay(pauseMs, this.over.signal).then(resolve);
+    });
   }
 
   async #runClient(client: Client): Promise<void> {
@@ -348,8 +367,10 @@ export class WrittenOnce {
         await new Promise<void>((resolve) => {
           client.wake = resolve;
         });
-      } else if (!(await this.#read(client, written))) {
-        await runtime.delay(retryMs, signal);
+      } else if (await this.#read(client, written)) {
+        client.retriesSinceNs = undefined;
+      } else {
+        await this.#backOff(client);
       }
     }
   }

@@ -39,6 +39,7 @@ export class BurstLoad implements Generator {
     private readonly workloads: readonly Lane[],
     private readonly nodeCount: number,
     private readonly random: Random,
+    private readonly isLeftOut: (nodeIndex: number) => boolean = () => false,
   ) {}
 
   next(context: GeneratorContext): GeneratorStep {
@@ -59,6 +60,8 @@ export class BurstLoad implements Generator {
 
     for (let demand = this.#demands.shift(); demand !== undefined; demand = this.#demands.shift()) {
       const { nodeIndex, workload, extra } = demand;
+      if (this.isLeftOut(nodeIndex)) continue;
+
       // The last thread of a workload is one that may write. Using the same one again saves a connection.
       const thread = context.freeThreads.findLast(
         (free) => free % this.nodeCount === nodeIndex && workload?.ownsThread(free) === true,
@@ -98,6 +101,9 @@ export class BurstLoad implements Generator {
 }
 
 export const sendInBursts = ({ test }: RunContext): Observer => ({
-  wrapLoad: (load, { bursts, workloads }) =>
-    new BurstLoad(load, bursts, workloads, servingIn(test).servers.length, createRandom(test.plan.seed, "bursts")),
+  wrapLoad(load, { bursts, workloads }) {
+    const { servers, clientsRoute } = servingIn(test);
+    const isLeftOut = (nodeIndex: number): boolean => !clientsRoute && bursts.leavesOut(nodeIndex, servers);
+    return new BurstLoad(load, bursts, workloads, servers.length, createRandom(test.plan.seed, "bursts"), isLeftOut);
+  },
 });

@@ -1,11 +1,12 @@
 // When bursts come, and which operations they have, in virtual time.
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { nodeNames } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import type { TrialLoad } from "../../../nemesis/index.js";
 import type { Generator } from "../../../workloads/index.js";
 import { BurstLoad } from "./burst-load.js";
-import { Bursts } from "./bursts.js";
+import { Bursts, pauseOfRetryMs } from "./bursts.js";
 
 type Action = readonly [atMs: number, act: (bursts: Bursts) => void];
 
@@ -57,7 +58,7 @@ test("a steady load that a check has reduced has bursts until it is restored", (
 });
 
 test("a resting load is never silent for long, and a steady one has none", () => {
-  expect(burstTimesMs("bursts", 4_000)).toEqual([0, 1_500, 3_000]);
+  expect(burstTimesMs("bursts", 8_000)).toEqual([0, 1_500, 4_500, 7_500]);
   expect(burstTimesMs("steady", 4_000, [requestAt(100)])).toEqual([]);
 });
 
@@ -98,7 +99,7 @@ test("the load after the final heal is never shed, because the recovery is judge
 });
 
 test("a step gets its burst at once, and steps right after it share the next one", () => {
-  expect(burstTimesMs("bursts", 1_000, [500, 505, 510].map(requestAt))).toEqual([0, 500, 525]);
+  expect(burstTimesMs("bursts", 1_000, [500, 505, 510].map(requestAt))).toEqual([0, 500, 550]);
 });
 
 test("a leader that is elected during a fault gets several bursts, so that it changes some keys", () => {
@@ -126,7 +127,54 @@ test("a fault that shows only under load gets bursts until it is confirmed", () 
   const fault = { type: "fault", fault: 0, kind: "left-behind", spec: {} };
   const events = [eventAt(100, { ...fault, stage: "requested" }), eventAt(450, { ...fault, stage: "confirmed-on" })];
 
-  expect(burstTimesMs("bursts", 2_000, events)).toEqual([0, 100, 250, 400, 550]);
+  expect(burstTimesMs("bursts", 2_000, events)).toEqual([0, 100, 250, 450, 1_950]);
+});
+
+test("the bursts for a fault that stays unconfirmed become rarer, but never rare", () => {
+  const request = eventAt(100, { type: "fault", fault: 0, kind: "left-behind", spec: {}, stage: "requested" });
+
+  const [beforeLast = 0, last = 0] = burstTimesMs("bursts", 9_000, [request]).slice(-2);
+
+  expect(last - beforeLast).toBeCloseTo(400);
+});
+
+test.each([
+  [0, 60_000, 150],
+  [900, 60_000, 450],
+  [30_000, 60_000, 1_500],
+  [3_000, 4_000, 400],
+  [400, 500, 150],
+])("after a wait of %i ms with a bound of %i ms, the next try comes %i ms later", (waitedMs, boundMs, pauseMs) => {
+  expect(pauseOfRetryMs(waitedMs, boundMs)).toBe(pauseMs);
+});
+
+describe("a node that has ended", () => {
+  const fault = { type: "fault", fault: 0, kind: "kill", spec: {} };
+  const endOf = (node: string, expected = true) => ({ type: "node", what: "exited", node, expected });
+
+  /** Whether each of the next six bursts reaches n1, the node of thread 3. */
+  function reachesAfter(...events: readonly object[]): boolean[] {
+    const bursts = new Bursts({ now: () => 0, at: () => () => undefined });
+    for (const event of [{ ...fault, stage: "requested" }, ...events]) bursts.see(event as HistoryEvent);
+
+    return Array.from({ length: 6 }, () => {
+      bursts.count += 1;
+      return !bursts.leavesOut(3, nodeNames(3));
+    });
+  }
+
+  test("by a fault gets the first burst and every fourth, which would show it if the node still answered", () => {
+    expect(reachesAfter(endOf("n1"))).toEqual([true, false, false, false, true, false]);
+  });
+
+  test.each([
+    ["by itself", [endOf("n1", false)]],
+    ["and has started again", [endOf("n1"), { type: "node", what: "started", node: "n1" }]],
+    ["by a fault that is over", [endOf("n1"), { ...fault, stage: "heal-requested" }]],
+    ["together with all others", ["n1", "n2", "n3"].map((node) => endOf(node))],
+  ])("%s gets every burst", (_, events) => {
+    expect(reachesAfter(...events)).not.toContain(false);
+  });
 });
 
 test("a burst sends one operation to each node that has a free thread, and then the load rests", () => {

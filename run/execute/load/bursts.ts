@@ -11,23 +11,30 @@
 //
 // A burst also comes after a long silence, so that whatever waits for an operation gets one. A fault that shows only
 // under load, such as a crash at a write, gets several a second until it is confirmed. `burst-load.ts` chooses the
-// operations of a burst, and each background reader adds a read.
+// operations of a burst, and each background reader adds a read. A node that a fault has stopped could only refuse
+// them. It still gets some of the bursts, which would show it if the node answered after all.
 //
 // On an overloaded machine, a steady load would keep itself going: its operations time out, so the system
 // never seems to serve, and the trial never ends. Such a trial therefore *sheds* its load, and sends only bursts until
 // the machine has recovered. A bug may need the full load, so the history says which trials have shed much of it.
-import type { Driver } from "../../../cluster/index.js";
+import type { Driver, NodeName } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { needsLoad, type BurstOf, type TrialLoad } from "../../../nemesis/index.js";
 
 /** Steps that begin or end within this time share one burst. */
-const minGapMs = 25;
-/** The load is never silent for longer than this. A link without traffic for two seconds would count as unused. */
-const maxSilenceMs = 1_500;
+const minGapMs = 50;
+/** The load is silent for this long after a change. A link without traffic for two seconds would count as unused. */
+const firstSilenceMs = 1_500;
+/** While nothing changes, the load is silent for this long. */
+const maxSilenceMs = 3_000;
 /** The moments before a step and after its confirmation need no burst if there was one within this time. */
 const recentMs = 140;
-/** While a fault waits for operations, a burst comes this often. */
-const unconfirmedEveryMs = 150;
+/** A wait for operations gets its second burst after this time. */
+const firstRetryMs = 150;
+/** A fault may need many operations, such as the twentieth write. So it gets a burst at least this often. */
+const maxUnconfirmedGapMs = 400;
+/** A stopped node gets one in this many bursts, beginning with the first after its end. */
+const burstsPerProbe = 4;
 /** A heavy load has a burst this often, for `heavyForMs` from the start and the heal of each fault. */
 const heavyEveryMs = 20;
 const heavyForMs = 400;
@@ -39,6 +46,13 @@ const burstsForHolds = 5;
 const firstAnswerWithinMs = 15;
 /** A trial that has shed its load for at most this share of its time still counts as having had it. */
 const negligibleShedShare = 0.1;
+
+/**
+ * The pause before the next burst for something that has waited this long for an operation to succeed. Pauses grow, but
+ * stay short beside `boundMs`, so that a system which recovers within its bound is also asked within it.
+ */
+export const pauseOfRetryMs = (waitedMs: number, boundMs = Infinity): number =>
+  Math.max(firstRetryMs, Math.min(firstRetryMs + waitedMs / 3, boundMs / 10, firstSilenceMs));
 
 export class Bursts {
   /** How many bursts have been due. A generator sends its part of one whenever this number has grown. */
@@ -52,11 +66,15 @@ export class Bursts {
   /** For how long the current trial has had its load, and for how long less than that, up to `untilNs`. */
   #times = { fullNs: 0, shedNs: 0, untilNs: 0 };
   #lastBurstNs = -Infinity;
+  /** When a fault or a node last changed, or somebody asked for a burst. */
+  #changedNs = -Infinity;
   /** Until this time, one burst follows the other. */
   #heavyUntilNs = -Infinity;
   #burstsLeftForHolds = 0;
-  /** The faults that need operations until they are confirmed. */
-  readonly #unconfirmed = new Set<number>();
+  /** The faults that need operations until they are confirmed, with the times at which they were requested. */
+  readonly #unconfirmed = new Map<number, number>();
+  /** The nodes that a fault has stopped, each with the `count` at its end. */
+  readonly #stopped = new Map<string, number>();
   /** The faults that are on, without those of the background. */
   readonly #openFaults = new Set<number>();
   readonly #listeners = new Set<() => void>();
@@ -71,6 +89,17 @@ export class Bursts {
   /** Whether the clients send nothing but bursts now. */
   get loadRests(): boolean {
     return this.#load !== "steady";
+  }
+
+  /**
+   * Whether the current burst leaves out the node of a thread or an index. If all `servers` are down, none is left out,
+   * so that each step of a fault meets some operation.
+   */
+  leavesOut(thread: number, servers: readonly NodeName[]): boolean {
+    const countAtEnd = this.#stopped.get(servers[thread % servers.length] ?? "");
+    if (countAtEnd === undefined || this.#openFaults.size === 0) return false;
+
+    return (this.count - countAtEnd) % burstsPerProbe !== 1 && !servers.every((server) => this.#stopped.has(server));
   }
 
   /** A resting generator sets no timer. So its loop must ask it again whenever the listener is called. */
@@ -115,12 +144,14 @@ export class Bursts {
     if (load === this.#load) return;
 
     this.#load = load;
+    this.#changedNs = nowNs;
     this.#fireAt(this.clock.now());
   }
 
   /** Asks for a burst, which comes at once unless there has just been one. A steady load has no bursts. */
   request(of: BurstOf = "all"): void {
     this.#areReadsDue ||= of === "all";
+    this.#changedNs = this.clock.now();
     if (this.#load !== "steady") this.#fireAt(this.#lastBurstNs + minGapMs * 1e6);
   }
 
@@ -157,6 +188,9 @@ export class Bursts {
     else if (event.type === "ok") this.#seeAnswer();
     else if (event.type === "fault") this.#seeFault(event);
     else if (event.type === "node" && event.what === "leader-change") this.#seeNewLeader();
+    else if (event.type === "node" && event.what === "exited" && event.expected)
+      this.#stopped.set(event.node, this.count);
+    else if (event.type === "node" && event.what === "started") this.#stopped.delete(event.node);
     else if (event.type === "phase" && event.phase === "heal") this.changeTo(null);
   }
 
@@ -173,13 +207,14 @@ export class Bursts {
   }
 
   #seeFault({ fault, stage, kind, spec }: FaultEvent): void {
+    this.#changedNs = this.clock.now();
     if (stage === "requested" && spec.background !== true) this.#openFaults.add(fault);
     if (stage === "requested") this.#burstsLeftForHolds = burstsForHolds;
     if (stage === "heal-requested") this.#openFaults.delete(fault);
     if (this.#load === "heavy" && (stage === "requested" || stage === "heal-requested")) this.requestHeavy(heavyForMs);
 
     const beginsToWait = stage === "requested" && needsLoad(kind);
-    if (beginsToWait) this.#unconfirmed.add(fault);
+    if (beginsToWait) this.#unconfirmed.set(fault, this.clock.now());
     else this.#unconfirmed.delete(fault);
 
     const hasRested = this.clock.now() > this.#lastBurstNs + recentMs * 1e6;
@@ -194,8 +229,13 @@ export class Bursts {
   }
 
   get #silenceMs(): number {
-    if (this.clock.now() < this.#heavyUntilNs) return heavyEveryMs;
-    return this.#unconfirmed.size > 0 ? unconfirmedEveryMs : maxSilenceMs;
+    const nowNs = this.clock.now();
+    if (nowNs < this.#heavyUntilNs) return heavyEveryMs;
+    if (this.#unconfirmed.size > 0) {
+      const waitedMs = (nowNs - Math.max(...this.#unconfirmed.values())) / 1e6;
+      return Math.min(pauseOfRetryMs(waitedMs), maxUnconfirmedGapMs);
+    }
+    return nowNs < this.#changedNs + firstSilenceMs * 1e6 ? firstSilenceMs : maxSilenceMs;
   }
 
   #fire(): void {
@@ -204,7 +244,7 @@ export class Bursts {
 
     if (this.#load !== "steady") {
       this.count += 1;
-      if (this.#areReadsDue || this.clock.now() >= this.#lastBurstNs + maxSilenceMs * 1e6) this.countWithReads += 1;
+      if (this.#areReadsDue || this.clock.now() >= this.#lastBurstNs + firstSilenceMs * 1e6) this.countWithReads += 1;
       this.#areReadsDue = false;
       this.#lastBurstNs = this.clock.now();
       this.#fireAt(this.#lastBurstNs + 1e6 * this.#silenceMs);

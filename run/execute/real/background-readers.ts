@@ -129,9 +129,10 @@ function steadyReads(
 function withBursts(
   steady: Generator,
   nextRead: () => ClientRequest | undefined,
-  nodeCount: number,
+  nodes: readonly NodeName[],
   bursts: ReaderBursts,
 ): Generator {
+  const nodeCount = nodes.length;
   /** For each node, the number of the last burst in which it got a read. */
   const burstCounts = new Map<number, number>();
   const threadsInBurst = new Set<number>();
@@ -140,7 +141,9 @@ function withBursts(
     next(context) {
       if (!bursts.loadRests) return steady.next(context);
 
-      const thread = context.freeThreads.find((free) => burstCounts.get(free % nodeCount) !== bursts.countWithReads);
+      const thread = context.freeThreads.find(
+        (free) => burstCounts.get(free % nodeCount) !== bursts.countWithReads && !bursts.leavesOut(free, nodes),
+      );
       const read = thread === undefined ? undefined : nextRead();
       if (thread === undefined || read === undefined) return { type: "wait", untilMs: null };
 
@@ -154,8 +157,13 @@ function withBursts(
   };
 }
 
-type ReaderBursts = Pick<Bursts, "countWithReads" | "loadRests" | "onChange">;
-const noBursts: ReaderBursts = { countWithReads: 0, loadRests: false, onChange: () => undefined };
+type ReaderBursts = Pick<Bursts, "countWithReads" | "loadRests" | "leavesOut" | "onChange">;
+const noBursts: ReaderBursts = {
+  countWithReads: 0,
+  loadRests: false,
+  leavesOut: () => false,
+  onChange: () => undefined,
+};
 
 export interface BackgroundReaderOptions {
   readonly plan: Plan;
@@ -225,7 +233,7 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
     const loop = loopOf(nodes.length, steadyCount, limitMs);
     bursts.onChange(loop.wake);
 
-    const generator = restrained(withBursts(load, nextRead, nodes.length, bursts));
+    const generator = restrained(withBursts(load, nextRead, nodes, bursts));
     await loop.drive(generator, signal).finally(unsubscribe);
   };
 
