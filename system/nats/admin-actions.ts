@@ -5,10 +5,11 @@ import { createInbox, type NatsConnection } from "@nats-io/transport-node";
 import { unlessAborted } from "../../common/index.js";
 import { type NodeName, type AdminActionSite, type System } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
-import { dial, hangUp, operator, user } from "./client.js";
+import { dial, operator, user } from "./client.js";
 import { streamNameOf } from "./groups.js";
 import { jetStreamAt, nodeOfServer } from "./monitoring.js";
 import { parsed, type StreamInfo } from "./objects/api.js";
+import { hangUp } from "./spare-connections.js";
 
 const answerWithinMs = 5_000;
 /** The stream of the first group, at whose leader faults aim. */

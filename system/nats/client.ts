@@ -21,6 +21,7 @@ import { queueFunctions } from "./queue.js";
 import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 import type { CountOperation } from "./snapshots.js";
+import { hangUp, keepSpare, takeSpare } from "./spare-connections.js";
 import { logFunctions, performOnLog, tokenOf } from "./stream.js";
 import { bucketDirectories } from "./watch.js";
 import { watchReads, withWatches, type Directories } from "../../extensions/streams/index.js";
@@ -45,7 +46,17 @@ export const dial = ({ host, port }: Address, userName = user): Promise<NatsConn
     timeout: connectTimeoutMs,
   });
 
-export const hangUp = (connection: NatsConnection): void => void connection.close().catch(() => undefined);
+/** The functions that send nothing after their time-out, and leave no subscription. Any other must lose its connection then. */
+const endsWithItsSignal: readonly string[] = [
+  "get",
+  "put",
+  "cas",
+  "delete",
+  "generate",
+  "send",
+  "put-entry",
+  "delete-entry",
+];
 
 interface ClientOptions {
   readonly reads: Reads;
@@ -60,9 +71,17 @@ export function natsClient(address: Address, { reads, paddedBytes, groups, onSuc
     errors,
     reads: ["get", "poll", ...watchReads, ...harmlessFunctions],
     async open() {
-      const connection = await dial(address);
+      const connection = (await takeSpare(address)) ?? (await dial(address));
       const client = jetstream(connection, { timeout: libraryTimeoutMs });
       const manager = await client.jetstreamManager(false);
+
+      /** The signal of the latest operation, unless something of that operation could outlast it. */
+      let signalOfLatest: AbortSignal | null = null;
+      const close = (): void => {
+        const hasTimedOut = signalOfLatest?.reason instanceof DOMException;
+        if (hasTimedOut) keepSpare(address, connection);
+        else hangUp(connection);
+      };
 
       const performInGroup: Connection["perform"] = async (request, signal) => {
         const onOwnStream = bucketFunctions[request.function] ?? queueFunctions[request.function];
@@ -81,7 +100,7 @@ export function natsClient(address: Address, { reads, paddedBytes, groups, onSuc
       const directoriesOf = (key: JsonValue): Directories =>
         bucketDirectories(connection, client, bucketNameOf(groupOfKey(key, groups)));
       const withAllFunctions = withWatches(
-        { perform: performInGroup, isOpen: () => !connection.isClosed(), close: () => hangUp(connection) },
+        { perform: performInGroup, isOpen: () => !connection.isClosed(), close },
         {
           change: (key, ...rest) => directoriesOf(key).change(key, ...rest),
           watch: (key, ...rest) => directoriesOf(key).watch(key, ...rest),
@@ -91,6 +110,7 @@ export function natsClient(address: Address, { reads, paddedBytes, groups, onSuc
       return {
         ...withAllFunctions,
         async perform(request, signal) {
+          signalOfLatest = endsWithItsSignal.includes(request.function) ? signal : null;
           const output = await withAllFunctions.perform(request, signal);
           // The function `events` only fetches what has arrived, and so says nothing about the stream's progress.
           if (request.function !== "events") onSuccess(groupOfKey(request.key, groups), client);

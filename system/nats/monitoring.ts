@@ -41,7 +41,7 @@ interface JetStreamPage {
 
 const agent = new Agent({ keepAlive: true });
 
-/** Each status reads two pages, and `fetch` would take several times the processor time. NATS sends them in chunks. */
+/** Each status reads a page, and `fetch` would take several times the processor time. NATS sends them in chunks. */
 async function getPage({ host, port }: Address, path: string, signal: AbortSignal) {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     get({ host, port, path, signal, agent }, resolve).on("error", reject);

@@ -5,8 +5,9 @@
 import { EventEmitter } from "node:events";
 import { createInbox, type Msg, type MsgHdrs, type NatsConnection } from "@nats-io/transport-node";
 import { textOf, type Address } from "../../../cluster/index.js";
-import { dial, hangUp } from "../client.js";
+import { dial } from "../client.js";
 import { localPrefix } from "../digest.js";
+import { hangUp } from "../spare-connections.js";
 
 const electionPrefix = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED";
 const statusWithoutResponders = 503;
