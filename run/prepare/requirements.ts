@@ -55,10 +55,11 @@ const minTimeMs = 20_000;
 const minRatePerS = 100;
 /**
  * With several workloads, the requirements that need many operations are those of each workload. Back-to-back trials
- * waive the rest of them, so such a run keeps the requirements of presets down to this rate. So does an application, which
- * does much work for each id that it accepts, and whose ids are each judged by themselves.
+ * waive the rest of them, so such a run keeps the requirements of presets down to this rate.
  */
-const reducedMinRatePerS = 40;
+const minRateOfSeveralPerS = 40;
+/** An application does much work for each id that it accepts, and each id is judged by itself. So it needs few of them. */
+const minRateOfApplicationPerS = 10;
 /** A load of bursts offers about this many operations a second, whatever the rate of its plan. */
 const rateOfBurstsPerS = 20;
 const tooFewOperations = (limitPerS: number): string => `there are fewer than ${limitPerS} operations/s`;
@@ -66,8 +67,10 @@ const tooFewOperations = (limitPerS: number): string => `there are fewer than ${
 /**
  * The lowest rate at which a run with back-to-back trials and these workloads keeps the requirements of presets.
  */
-export const minBackToBackRatePerS = (workloads: readonly Pick<Workload, "awaitsEffects">[]): number =>
-  workloads.length > 1 || workloads.some(({ awaitsEffects }) => awaitsEffects) ? reducedMinRatePerS : minRatePerS;
+export function minBackToBackRatePerS(workloads: readonly Pick<Workload, "awaitsEffects">[]): number {
+  if (workloads.length > 1) return minRateOfSeveralPerS;
+  return workloads[0]?.awaitsEffects === true ? minRateOfApplicationPerS : minRatePerS;
+}
 
 const faultsAreBrief = "each fault is brief, and reads follow it";
 const mayLeadAgain = "a restarted leader may lead again";
