@@ -280,6 +280,8 @@ export interface ClusterOptions {
   readonly prepare?: readonly CapabilityName[];
   /** What the run's schedule of faults asks of one kind of cluster, such as fixed settings of a simulated world. */
   readonly scheduleOptions?: { readonly [name: string]: JsonValue };
+  /** Whether the load mostly rests, as in a hunt, whose many clusters share the machine. Default: false. */
+  readonly loadRests?: boolean;
   /** Absent if the cluster is created outside of a run, for example to ask for its capabilities. */
   readonly plan?: ClusterPlan;
   /** The functions that the workload calls, for the system's `setUp`. */

@@ -1,7 +1,7 @@
 // A threshold is a setting of the system that a run makes small, so that rare code such as a snapshot runs often
 // (`System.thresholds`). A plan keeps the chosen values as one text, such as `snapshotEvery=20,segmentBytes=4096`.
 //
-// Minos itself understands one threshold. `groups` is the number of replication groups that share each set of nodes, as
+// The threshold `groups` shapes the cluster. It is the number of replication groups that share each set of nodes, as
 // the streams of NATS or the ranges of a store with multi-Raft do. One fault then causes several elections and several
 // catch-ups. The groups are dealt out to the sets in rotation, so six nodes with `replication: 3` and `groups=2` have:
 //
@@ -22,6 +22,9 @@ export const thresholdsIn = (text = ""): Thresholds =>
 
 /** The name of the threshold that says how many replication groups share each set of nodes. */
 export const groupsThreshold = "groups";
+
+/** The name of the threshold that says how many threads of a program in Go may run at once. */
+export const goProcessorsThreshold = "gomaxprocs";
 
 /** How many replication groups share each set of nodes. */
 export const groupsPerNodeSet = (thresholds: Thresholds = {}): number => thresholds[groupsThreshold] ?? 1;

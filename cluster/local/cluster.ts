@@ -237,6 +237,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         ports: this.#portsOf(node),
         launch,
         confined: system.confined,
+        isBatch: this.options.loadRests === true,
         directory,
         log: this.watchOf(node).log,
         registration: this.#registration,

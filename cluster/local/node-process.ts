@@ -49,6 +49,8 @@ export interface NodeProcessOptions {
   readonly launch: () => Launch;
   /** Whether the system wants its nodes to run with fewer rights than Minos (confine.ts). */
   readonly confined: System["confined"];
+  /** Whether the node gets the scheduling policy SCHED_BATCH (spawn.ts). */
+  readonly isBatch?: boolean;
   /** The node's folder, `<run>/nodes/<n>`, which holds `data` and `log.txt`. */
   readonly directory: string;
   readonly log: LogFollower;
@@ -361,6 +363,7 @@ export class NodeProcess {
       logPath: this.log.path,
       enter: [...(disk?.enter ?? []), ...(machine?.enter ?? [])],
       confinement: this.#confinement,
+      isBatch: this.options.isBatch,
       interceptor: this.options.interceptor,
       mark: markOf(registration.token, position),
       environment: registration.environment(position),

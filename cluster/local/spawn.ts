@@ -24,7 +24,16 @@ export interface SpawnOptions {
   /** Without a confinement, the node has the rights of Minos. */
   readonly confinement?: Confinement | null;
   readonly interceptor?: NodeInterceptor | undefined;
+  /** Whether the node gets the scheduling policy SCHED_BATCH, if the machine allows that. Default: false. */
+  readonly isBatch?: boolean | undefined;
 }
+
+/**
+ * Under SCHED_BATCH (sched(7)), a thread that wakes up does not displace the one that runs. On a busy machine, a node then
+ * finds several messages at each turn, and not one. Its share of the processors stays the same. The node also starts on a
+ * machine that lacks `chrt`, or that refuses the policy.
+ */
+const asBatch = ["/bin/sh", "-c", 'chrt --batch --pid 0 $$ >/dev/null 2>&1; exec "$@"', "sh"];
 
 /** A node inherits only these variables, because NODE_OPTIONS and the like must not change the system under test. */
 const inheritedVariables = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
@@ -44,7 +53,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
     if (!canRun(file, directory, environment["PATH"] ?? ""))
       throw new ClusterError(`${node}: ${file} could not be started: the program does not exist, or is not executable`);
 
-  const wrapperArgs = [...options.enter, ...(confinement?.args ?? [])];
+  const wrapperArgs = [...(options.isBatch === true ? asBatch : []), ...options.enter, ...(confinement?.args ?? [])];
   // A confined node runs as another user, who must be allowed to use the interceptor's files.
   if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
   wrapperArgs.push(...(interceptor?.args(join(directory, "data")) ?? []));

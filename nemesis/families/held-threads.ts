@@ -6,9 +6,13 @@ import { drawHolds } from "../faults/hold-threads.js";
 import { needsOf, unseatsLeader, type FaultKinds } from "../faults/index.js";
 import { stepsOf, type FaultsOfTrial, type Step } from "../trial.js";
 import type { TrialContext } from "./common/family.js";
+import { isSingleNode } from "./common/favourites.js";
 
-/** One held thread needs a tracer throughout its run. The other runs show the nodes without one. */
-const shareOfRuns = 0.9;
+/**
+ * One held thread needs a tracer throughout its run, and several processors for each node. That makes every trial of a
+ * cluster dearer. A single node is cheap, and its threads are all that can race.
+ */
+const shareOfRuns = { ofCluster: 0.35, ofSingleNode: 0.9 };
 /** In this time, the tracer learns which functions the load calls, and so which ones only a fault reaches. */
 const leadMs = 130;
 
@@ -23,7 +27,8 @@ export function heldThreads(trial: FaultsOfTrial, { limits, random, randomOfRun 
   if (limits.hasReplicatedPeers === false) return [];
 
   const chance = Math.max(...stepsOf(trial).map((step) => chanceDuring(step, limits.kinds)));
-  if (!randomOfRun.chance(shareOfRuns) || !random.chance(chance)) return [];
+  const share = isSingleNode(limits) ? shareOfRuns.ofSingleNode : shareOfRuns.ofCluster;
+  if (!randomOfRun.chance(share) || !random.chance(chance)) return [];
 
   return [{ kind: "hold-threads", target: { by: "all" }, for_ms: leadMs, ...drawHolds(random) }];
 }

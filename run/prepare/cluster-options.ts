@@ -1,6 +1,6 @@
 // Tells a cluster what it must know of a test. A cluster never sees the faults of a run, but only what they need of it.
 import { nodesOn, type ClusterOptions, type ClusterPlan } from "../../cluster/index.js";
-import { faultsOf, kindsWith, needsOf } from "../../nemesis/index.js";
+import { faultsOf, hasBursts, kindsWith, needsOf } from "../../nemesis/index.js";
 import type { Plan } from "./plan.js";
 import type { PreparedTest } from "./test.js";
 
@@ -17,5 +17,6 @@ export function clusterOptionsOf({ system, on, plan }: PreparedTest): Omit<Clust
     plan: plan satisfies Pick<Plan, keyof ClusterPlan>,
     prepare: faultsOf(plan.nemesis).flatMap((fault) => needsOf(fault, kinds)),
     scheduleOptions: plan.nemesis.options,
+    loadRests: hasBursts(plan.nemesis),
   };
 }

@@ -265,7 +265,7 @@ export function planOf(
     ...(system.settings === undefined ? {} : { settings: system.settings }),
     ...(system.clientCommand === undefined ? {} : { client: system.clientCommand }),
     ...labels,
-    ...thresholdsOf(test, numbers.seed),
+    ...thresholdsOf(test, numbers.seed, drawn),
     ...speedFieldOf(test),
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,

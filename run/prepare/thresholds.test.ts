@@ -1,6 +1,7 @@
 // Thresholds go from the seed into the plan.
 import { expect, test } from "vitest";
 import { combineWorkloads, faults, local, prepare, simulation, store, workloads } from "../../library/index.js";
+import type { Schedule } from "../../nemesis/index.js";
 import type { CompleteTest } from "./test.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
@@ -69,4 +70,18 @@ test("the thresholds for watchers replace the usual ones alone, and join them be
 
   expect(drawnFor(workloads.watch)).toEqual(new Set(["batch=3"]));
   expect(drawnFor(combineWorkloads([workloads.register, workloads.watch]))).toEqual(new Set(["batch=3", "batch=100"]));
+});
+
+test.each([
+  ["a run with bursts gets it", { load: "bursts" }, "gomaxprocs=1"],
+  ["a run with a steady load does not", {}, undefined],
+  ["a run that holds threads does not", { load: "bursts", background: [{ kind: "hold-threads" }] }, undefined],
+])("if a system offers to run on one processor, %s", (_, trial, expected) => {
+  const system = { ...baseTest.system, thresholds: { gomaxprocs: [1] as const } };
+  const schedule = { type: "trials", trials: [{ sequences: [], background: [], ...trial }] } as unknown as Schedule;
+
+  expect(thresholdsOf({ ...baseTest, system }, 1, schedule).thresholds).toBe(expected);
+  expect(thresholdsOf({ ...baseTest, system, thresholds: "gomaxprocs=4" }, 1, schedule).thresholds).toBe(
+    "gomaxprocs=4",
+  );
 });

@@ -3,7 +3,8 @@
 // `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
 // (docs/faults.md#small-thresholds).
 import { createRandom, plural, unknownName, UsageError } from "../../common/index.js";
-import { groupsThreshold, thresholdsIn, nameInMessages } from "../../cluster/index.js";
+import { goProcessorsThreshold, groupsThreshold, thresholdsIn, nameInMessages } from "../../cluster/index.js";
+import { faultsOf, hasBursts, type Schedule } from "../../nemesis/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { Plan } from "./plan.js";
 import type { CompleteTest } from "./test.js";
@@ -37,6 +38,7 @@ export function thresholdsOf(
   test: Pick<CompleteTest, "system" | "on" | "nemesis" | "thresholds"> &
     Partial<Pick<CompleteTest, "workload" | "load">>,
   seed: number,
+  schedule?: Schedule,
 ): Pick<Plan, "thresholds"> {
   const { system, on, nemesis } = test;
   // A system applies its thresholds when it launches a process, and a simulation launches none.
@@ -64,6 +66,7 @@ export function thresholdsOf(
   const draw = (name: string, values: readonly number[]): number | null => {
     const pick = (): number => drawnValueOf(name, values, seed);
     if (name === groupsThreshold) return nemesis?.drawsGroups === true ? Math.min(pick(), maxGroups) : null;
+    if (name === goProcessorsThreshold && pick() === 1 && needsParallelThreads(schedule)) return null;
     return nemesis?.drawsThresholds === true ? pick() : null;
   };
 
@@ -74,6 +77,10 @@ export function thresholdsOf(
   }
   return pairs.length === 0 ? {} : { thresholds: pairs.join(",") };
 }
+
+/** Without a second processor, no thread could overtake one that is held. And a steady load is meant to make threads race. */
+const needsParallelThreads = (schedule?: Schedule): boolean =>
+  schedule === undefined || !hasBursts(schedule) || faultsOf(schedule).some(({ kind }) => kind === "hold-threads");
 
 /**
  * The system's other values for a workload with watchers. They may be costly, as tiny batches of a compaction are. So if

@@ -1,6 +1,7 @@
 // How Minos starts etcd, and what it may expect of it.
 import type { DocumentedWeakness, LibraryFlaw, NodeContext, SystemDescription } from "../../cluster/index.js";
 import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { goVariables } from "../common/go-runtime.js";
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
@@ -101,6 +102,7 @@ export async function describeEtcd(
         ...progressVariables(release.version, context),
         ...catchUpVariables(release.version, context),
         ...verificationVariables(context),
+        ...goVariables(context.thresholds),
       },
     }),
     status: statusReader(),

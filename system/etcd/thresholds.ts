@@ -1,6 +1,7 @@
 // The "thresholds" of etcd: small values for its flags, with which it takes snapshots, commits and compacts often
 // enough for a short test to reach that code. Each flag lists the values that a run may draw.
 import type { NodeContext, System } from "../../cluster/index.js";
+import { goThresholds } from "../common/go-runtime.js";
 import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 
@@ -23,6 +24,7 @@ const ofAllVersions: NonNullable<System["thresholds"]> = {
   "compaction-batch-limit": [50, 200],
   "progress-notify-ms": [300, 1_000, 3_000],
   assertions: [0, 0, 0, 1],
+  ...goThresholds,
 };
 
 const switches: Switches = {
@@ -61,7 +63,13 @@ export const thresholdsOf = (version: string): NonNullable<System["thresholds"]>
  */
 export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-limit": [3, 4] } as const;
 
-const thresholdsWithoutFlag = ["progress-notify-ms", "assertions", progressRequestsThreshold, objectsThreshold];
+const thresholdsWithoutFlag = [
+  "progress-notify-ms",
+  "assertions",
+  progressRequestsThreshold,
+  objectsThreshold,
+  ...Object.keys(goThresholds),
+];
 
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>

@@ -5,10 +5,12 @@ import {
   textOf,
   password,
   type NodeContext,
+  type StatusSite,
   type System,
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { goVariables } from "../common/go-runtime.js";
 import { objectsThreshold } from "../common/objects.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, objectsAccount, operator, user } from "./client.js";
@@ -102,6 +104,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     launch: (context) => ({
       program: programOf(entry, release, { command: ["nats-server"] }),
       args: ["--config", `${context.dataDirectory}/${configurationFile}`],
+      environment: goVariables(context.thresholds),
       files: [{ path: configurationFile, content: configuration(context, settings) }],
     }),
     setUp(clients, signal, { thresholds }, functions) {
@@ -165,14 +168,24 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
   return JSON.stringify(options, null, 2);
 }
 
-/** One request tells the status of all groups. */
+/** For each cluster, the highest sequence number that any server has reported for each stream. */
+const newestByCluster = new WeakMap<StatusSite["nodes"], Map<string, number>>();
+
+/** Takes a server's streams, and returns whether it lacks a stream or a message that some server has had before. */
+function isBehind(streams: Awaited<ReturnType<typeof jetStreamAt>>["streams"], nodes: StatusSite["nodes"]): boolean {
+  const newest = newestByCluster.getOrInsertComputed(nodes, () => new Map());
+  const own = new Map(streams.map(({ name, state }) => [name, state.last_seq]));
+
+  for (const [name, lastSeq] of own) newest.set(name, Math.max(lastSeq, newest.get(name) ?? 0));
+  return newest.entries().some(([name, lastSeq]) => (own.get(name) ?? -1) < lastSeq);
+}
+
+/** One request tells the status of all groups. Only a server that is behind can be in a catch-up, which takes a second one. */
 const statusWith =
   ({ catch_up }: NatsSettings, { showsQueues }: { readonly showsQueues: boolean }): System["status"] =>
   async (admin, signal, { node, nodes, thresholds }) => {
-    const [{ meta, streams }, inCatchUp] = await Promise.all([
-      jetStreamAt(admin, signal),
-      showsQueues ? streamsInCatchUp(admin, signal) : Promise.resolve<readonly string[]>([]),
-    ]);
+    const { meta, streams } = await jetStreamAt(admin, signal);
+    const inCatchUp = showsQueues && isBehind(streams, nodes) ? await streamsInCatchUp(admin, signal) : [];
     const isAlone = nodes.length === 1;
 
     const groups = groupsOf(thresholds).map((group) => {

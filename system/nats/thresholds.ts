@@ -2,6 +2,7 @@
 // changing what it promises. Each lists the values from which a run draws one.
 import { StoreCompression } from "@nats-io/jetstream";
 import { isOlder, password, type System, type Thresholds } from "../../cluster/index.js";
+import { goThresholds } from "../common/go-runtime.js";
 import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { knownBugsThreshold } from "./objects/index.js";
@@ -33,6 +34,7 @@ export function thresholdChoicesOf(version: string, settings: NatsSettings): Non
       [objectsThreshold]: [hasModels ? 6 : 0],
       [knownBugsThreshold]: [0, 0, 0, 0, 0, 1],
     }),
+    ...goThresholds,
   };
 }
 
