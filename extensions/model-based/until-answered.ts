@@ -12,7 +12,8 @@ import type { TrackedObject } from "./tracked-object.js";
 
 /** How long Minos waits for something that the system has not promised. */
 export const patienceMs = 3_000;
-export const pausesMs = { first: 50, longest: 1_000 };
+/** Each try may go to the next node, so longer pauses could keep a call from reaching the leader within a short bound. */
+export const pausesMs = { first: 50, longest: 500 };
 
 export const isAnswered = ({ outcome }: JournalEntry): boolean => outcome === "ok" || outcome === "unreliable";
 
