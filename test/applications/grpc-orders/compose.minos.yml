@@ -1,0 +1,3 @@
+x-minos:
+  recovery_bound: 10s
+  outside: ["https://api.stripe.com"]

@@ -1,0 +1,3 @@
+compose: compose.yaml
+client: python3 client.py
+rate_per_s: 10
