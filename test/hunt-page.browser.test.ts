@@ -10,7 +10,8 @@ import { folderWith } from "../cli/testing/perform.js";
 import { describeInBrowser } from "../reports/testing/browser-suite.js";
 
 /** The first run has a violation, and the second is valid. Each ends when a file with its seed appears. */
-const madeUpRun = `const fs = require("node:fs");
+const madeUpRun = `if (process.argv[2] !== "run") process.exit(0);
+const fs = require("node:fs");
 const option = (name) => process.argv[process.argv.indexOf(name) + 1];
 const isFirst = option("--seed") === "1";
 const [family] = option("--nemesis").split(",").slice(1);

@@ -17,6 +17,7 @@ import { runNameOf } from "../record/header.js";
 const program = `
 const fs = require("node:fs"), path = require("node:path");
 const [command, ...rest] = process.argv.slice(2);
+if (command === "host-runs" || command === "report") process.exit(0);
 fs.appendFileSync(path.join(__dirname, "calls"), command + (command === "run" ? " " + rest[rest.indexOf("--name") + 1] : rest.includes("--keep-images") ? " --keep-images" : "") + "\\n");
 const say = (document, code) => { console.log(JSON.stringify(document)); process.exitCode = code; };
 if (command === "clean") say({ removed: [], kept: [], failed: [] }, 0);

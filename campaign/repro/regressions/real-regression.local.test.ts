@@ -34,6 +34,7 @@ interface Behaviour {
 }
 
 const script = `
+  if (process.argv[2] !== "run") process.exit(0);
   const { readFileSync, writeFileSync } = require("node:fs");
   const behaviour = JSON.parse(readFileSync(__dirname + "/behaviour.json"));
   const { effects = ["kill", "election"], fingerprint = "one leader", faults = ["kill"], unknown } = behaviour;
@@ -124,6 +125,7 @@ test("a violation ends the regression, and names its trial", async () => {
 
 /** The first run is valid, and the run with longer faults fails. All others wait for that one, and then have no verdict. */
 const scriptWithLongerFailure = `
+  if (process.argv[2] !== "run") process.exit(0);
   const { existsSync, readFileSync, writeFileSync } = require("node:fs");
   const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
   const has = (name) => existsSync(__dirname + "/" + name);

@@ -6,6 +6,7 @@ import { folderWith } from "../../../cli/testing/perform.js";
 import { VariedRuns } from "./varied-runs.js";
 
 const script = `
+  if (process.argv[2] !== "run") process.exit(0);
   const { appendFileSync, readFileSync } = require("node:fs");
   const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
   const note = (text) => appendFileSync(__dirname + "/notes.txt", text);
