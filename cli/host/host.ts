@@ -6,6 +6,7 @@
 import { setMaxListeners } from "node:events";
 import { Writable } from "node:stream";
 import { lagEveryMs, type AboutRun, type FromHost, type ToHost } from "../../campaign/index.js";
+import { keepBuiltinServers } from "../../cluster/toxiproxy/index.js";
 import { hasManyLoggedSecrets } from "../../history/index.js";
 import { startLagMonitor, type ExitCode } from "../../run/index.js";
 import { runCli, type Commands } from "../cli.js";
@@ -84,6 +85,7 @@ class RunOfHost {
 export function hostRuns(commands: Commands): void {
   const runs = new Map<number, RunOfHost>();
   const judges = new Judges();
+  let proxies = keepBuiltinServers();
   let isEnding = false;
 
   // Each run under way has its handlers for the exit of the process.
@@ -92,7 +94,7 @@ export function hostRuns(commands: Commands): void {
 
   const exitIfIdle = async (): Promise<void> => {
     if (process.connected || runs.size > 0) return;
-    await judges.close();
+    await Promise.all([judges.close(), proxies.release()]);
     process.exit(0);
   };
   const endAll = (): void => {
@@ -115,6 +117,11 @@ export function hostRuns(commands: Commands): void {
     const run = new RunOfHost(id, judges);
     runs.set(id, run);
     if (isEnding) run.interruption.abort();
+
+    // The process of the proxies may have died, and its successor must be kept then.
+    const earlier = proxies;
+    proxies = keepBuiltinServers();
+    void earlier.release();
 
     await run.perform(commands, args);
     runs.delete(id);

@@ -1,10 +1,10 @@
 // Starts built-in proxy servers. All that one process of Minos starts live in one child process, because V8 then compiles
-// their code once, and one wake-up serves many clusters. The child belongs to no run: it ends with its last server, or
+// their code once, and one wake-up serves many clusters. The child belongs to no run: it ends with its last user, or
 // with its parent. If it dies, each of its servers reports that, and the next server gets a new process.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { shared, weighAsMany } from "../../common/index.js";
+import { shared, weighAsMany, type Lease } from "../../common/index.js";
 import { bundleProxyServer, compiledEntry } from "./build.js";
 import { Child } from "./child.js";
 import { readyTimeoutMs, type ProxyServerOptions, type RunningProxyServer } from "./running-server.js";
@@ -35,11 +35,20 @@ type Listener = (message: FromServers | null) => void;
 class ServersProcess {
   readonly listeners = new Map<number, Listener>();
   #ended: Promise<void> | undefined;
-  readonly started = this.#start();
+  #starting: Promise<Child> | undefined;
   isBroken = false;
   lastId = 0;
 
-  async #start(): Promise<Child> {
+  /** The process starts only for its first server. */
+  start(): Promise<Child> {
+    this.#starting ??= this.#spawn().catch((error: unknown) => {
+      this.isBroken = true;
+      throw error;
+    });
+    return this.#starting;
+  }
+
+  async #spawn(): Promise<Child> {
     const { path, directory } = await builtinEntry();
     const child = await Child.spawn(process.execPath, [path], {}, true);
 
@@ -53,7 +62,8 @@ class ServersProcess {
   }
 
   async stop(): Promise<void> {
-    await (await this.started.catch(() => null))?.stop();
+    const child = await this.#starting?.catch(() => null);
+    await child?.stop();
     await this.#ended;
   }
 }
@@ -64,9 +74,12 @@ const leaseProcess = shared({
   isBroken: (servers) => servers.isBroken,
 });
 
+/** Keeps the process alive while it has no server, for a caller that will start further ones. */
+export const keepBuiltinServers = (): Pick<Lease<unknown>, "release"> => leaseProcess();
+
 export async function startBuiltinServer({ port, onDeath }: ProxyServerOptions): Promise<RunningProxyServer> {
   const { value: servers, release } = leaseProcess();
-  const child = await servers.started.catch(async (error: unknown) => {
+  const child = await servers.start().catch(async (error: unknown) => {
     await release();
     throw error;
   });

@@ -10,5 +10,6 @@ export { LinkMesh } from "./mesh.js";
 export { TcpForwarder } from "./server/forwarder.js";
 export type { Ends } from "./server/router.js";
 export type { RouterChannel, RunningProxyServer } from "./running-server.js";
+export { keepBuiltinServers } from "./builtin-servers.js";
 export { startProxyServer } from "./start.js";
 export type * from "./types.js";
