@@ -6,18 +6,33 @@
 // stop signal or boot time, a node does not start or stop in time, and the run is unknown. Likewise, a run is
 // unknown if its client answers something else than the default `initialValue: null` for absent keys.
 //
-// `functions`, `status` and `timing.electionTimeoutMs` have no default, because a wrong guess would go unnoticed.
+// `functions` and `status` have no default, because a wrong guess would go unnoticed. Nor has `timing.electionTimeoutMs`,
+// unless the system elects nobody.
 import { orElse } from "../common/index.js";
 import { DescriptionError } from "./cluster.js";
 import type { Launch, LaunchDescription, NodeContext } from "./launch.js";
 import { sparesOf } from "./membership.js";
 import type { NodeStatus, ShortStatus } from "./status.js";
-import type { System, SystemDescription } from "./system.js";
+import type { System, SystemDescription, SystemTiming } from "./system.js";
 
 const defaultBootTimeoutMs = 60_000;
 
 /** The default size of a system with one group: the smallest in which a majority survives the loss of a node. */
 const defaultNodeCount = 3;
+
+/** Without an election to outlast, faults may be short, and the load need not go on for long after the last one. */
+const timingWithoutElections = { electionTimeoutMs: 300, loadAfterReturnMs: 1_000 };
+
+/** Whether a system states no election timeout, and needs none, because it says that it has no leader or only one node. */
+const hasNoElections = (system: SystemDescription): boolean =>
+  system.timing?.electionTimeoutMs === undefined && !(system.electsLeaders ?? !hasOneNode(system));
+
+/** The times of a system with their defaults. run/prepare/ refuses the result if it lacks the election timeout. */
+export function timingOf(system: SystemDescription): SystemTiming {
+  const stated = plainCopyOf(system.timing ?? {});
+  const bootTimeoutMs = stated.bootTimeoutMs ?? defaultBootTimeoutMs;
+  return { ...(hasNoElections(system) && timingWithoutElections), ...stated, bootTimeoutMs } as SystemTiming;
+}
 
 /**
  * Returns a plain object with all fields of the description, and with defaults for those that it lacks.
@@ -29,7 +44,8 @@ export function completeSystem(description: SystemDescription): System {
     ...fields,
     version: fields.version ?? "",
     buildHash: fields.buildHash ?? null,
-    timing: { ...plainCopyOf(fields.timing), bootTimeoutMs: fields.timing?.bootTimeoutMs ?? defaultBootTimeoutMs },
+    timing: timingOf(fields),
+    ...(hasNoElections(fields) && { electsLeaders: false }),
     ports: fields.ports ?? { client: 7001, peer: 7002, admin: 7003 },
     peerAddressing: fields.peerAddressing ?? "shared",
     stopSignal: fields.stopSignal ?? "SIGTERM",

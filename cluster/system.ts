@@ -129,13 +129,14 @@ export interface LibraryFlaw {
 /** The node whose status is wanted. A cluster also passes the `thresholds` of its run. */
 export type StatusSite = Pick<NodeContext, "node" | "nodes"> & Partial<Pick<NodeContext, "thresholds">>;
 
-/** The six fields that every description needs, because no default could stand in for them. */
+/** The fields that a description needs, because no default could stand in for them. */
 export interface RequiredFields {
   /** Names the system in plans and reports. For a module that `--system` loads, Minos uses the module's path. */
   readonly name: string;
   /** The functions that the client supports, such as `get` and `put`. A workload that calls another one is refused. */
   readonly functions: readonly string[];
-  readonly timing: TimingDescription;
+  /** Must have `electionTimeoutMs`, unless the system has `electsLeaders: false` or `defaults: { nodes: 1 }`. */
+  readonly timing?: Partial<TimingDescription>;
   /** Returns how to start one node. Minos calls this before each start and restart. */
   launch(context: NodeContext): LaunchDescription;
   /**

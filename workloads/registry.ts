@@ -53,10 +53,9 @@ export const builtInSignatures = fromExtensions(
  */
 export function signaturesOf({
   signatures = new Map(),
-  asksRule,
-}: Pick<Workload, "signatures" | "asksRule">): Signatures {
-  // The functions of a client's rule are those of the application, and share only their names with built-in ones.
-  if (asksRule === true) return signatures;
+  hasOwnFunctions,
+}: Pick<Workload, "signatures" | "hasOwnFunctions">): Signatures {
+  if (hasOwnFunctions === true) return signatures;
 
   const merged = new Map(builtInSignatures());
   for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures().get(name), ...signature });

@@ -103,6 +103,8 @@ export interface Workload {
    * anything beyond its own keys. Only such a workload can share a cluster with others.
    */
   readonly keepsToKeys?: boolean;
+  /** Set if the functions are the system's own, and share at most their names with those of the built-in workloads. */
+  readonly hasOwnFunctions?: true;
   /** Set if the run must ask the client's own rule for its judgement, which the checker then finds in the history. */
   readonly asksRule?: true;
   /** Set if the run must wait for the effects of the ids that the load submits (docs/applications.md). */

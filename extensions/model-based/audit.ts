@@ -14,10 +14,9 @@ import type { CalmPeriod } from "./calm-period.js";
 import { auditRequests, operationsOfKind } from "./draws.js";
 import type { JournalEntry } from "./events.js";
 import type { ObjectRequest, Problem } from "./model.js";
-import type { Answer } from "./possible-states.js";
 import { calling, operationOf } from "./step.js";
 import { countIn } from "./tally.js";
-import type { TrackedObject } from "./tracked-object.js";
+import { answerOf, type TrackedObject } from "./tracked-object.js";
 import { patienceMs, pausesMs, problemOfSilence, untilAnswered, untilNodeAnswers } from "./until-answered.js";
 
 /** What has kept an audit from being complete. */
@@ -242,16 +241,11 @@ async function reportReplicas(
     if (period.signal.aborted || object.lateWriteCount > lateWriteCount) return;
 
     // A late write would reach all replicas, so it explains none that differs from the reads or from its peers.
-    const answers = [...reads, ...(await rightAnswersOfPeers(object, read, period))].map(answerOf);
+    const answers = [read, ...reads, ...(await rightAnswersOfPeers(object, read, period))].map(answerOf);
     journal.push(read);
     object.report(problemOfReplica(object, read, kind), answers);
   }
 }
-
-const answerOf = ({ function: name, input, seen }: JournalEntry): Answer => ({
-  request: { function: name, input },
-  seen,
-});
 
 /** Sends a replica's read to the other nodes, and returns the answers that agree with the model. */
 async function rightAnswersOfPeers(

@@ -1,24 +1,25 @@
-// The clients of one writer: one for each node, which connects when it is first needed.
+// The clients of one writer: one for each node and sender, which connects when it is first needed.
 import { connectTo, invokeClient } from "../../cluster/index.js";
 import type { Client, ClientReply, ClientRequest, NodeName } from "../../cluster/index.js";
 import type { RunContext } from "../../run/index.js";
 import type { ObjectModel } from "./model.js";
+import type { Sender } from "./tracked-object.js";
 
-/** The operations of one writer never overlap, so their exact times decide nothing. */
+/** An object knows which of its operations overlap, so their exact times decide nothing. */
 const withoutTimes = { called: () => undefined, returned: () => undefined };
 
 export class WriterClients {
-  readonly #clients = new Map<NodeName, Promise<Client>>();
+  readonly #clients = new Map<string, Promise<Client>>();
 
   constructor(
     private readonly model: ObjectModel,
     private readonly run: Pick<RunContext, "test" | "cluster">,
   ) {}
 
-  readonly invoke = async (node: NodeName, request: ClientRequest): Promise<ClientReply> => {
-    const client = this.#clients.get(node) ?? this.#connect(node);
-    this.#clients.set(node, client);
-    client.catch(() => this.#clients.delete(node));
+  readonly invoke = async (node: NodeName, request: ClientRequest, sender: Sender): Promise<ClientReply> => {
+    const name = `${sender} of ${node}`;
+    const client = this.#clients.getOrInsertComputed(name, () => this.#connect(node));
+    client.catch(() => this.#clients.delete(name));
 
     const invocation = {
       timeoutMs: this.run.test.plan.operation_timeout_ms,
@@ -27,12 +28,12 @@ export class WriterClients {
     } as const;
     const reply = await invokeClient(() => client, invocation, withoutTimes);
     // The answer may still come, and the client could take it for that of the next operation.
-    if (reply.outcome === "info") this.#retire(node);
+    if (reply.outcome === "info") this.#retire(name);
     return reply;
   };
 
   close(): void {
-    for (const node of this.#clients.keys()) this.#retire(node);
+    for (const name of this.#clients.keys()) this.#retire(name);
   }
 
   async #connect(node: NodeName): Promise<Client> {
@@ -40,9 +41,9 @@ export class WriterClients {
     return this.model.connect?.(cluster.clientAddress(node)) ?? connectTo(cluster, test.system, node);
   }
 
-  #retire(node: NodeName): void {
-    const client = this.#clients.get(node);
-    this.#clients.delete(node);
+  #retire(name: string): void {
+    const client = this.#clients.get(name);
+    this.#clients.delete(name);
     client?.then((connected) => connected.close()).catch(() => undefined);
   }
 }

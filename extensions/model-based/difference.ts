@@ -1,6 +1,7 @@
 // Says in a few words how an answer differs from the expected one. Two long lists often differ in a single item.
 import type { JsonValue } from "../../cluster/index.js";
 import { canonical, fieldOf, isSameJson, redacted } from "../../history/index.js";
+import type { ObjectRequest } from "./model.js";
 
 const maxShownLength = 160;
 
@@ -9,6 +10,9 @@ export function shown(value: JsonValue | undefined, maxLength = maxShownLength):
   const text = value === undefined ? "nothing" : redacted(JSON.stringify(value));
   return text.length <= maxLength ? text : `${text.slice(0, maxLength)}…`;
 }
+
+export const shownCall = ({ function: name, input }: ObjectRequest, maxLength = maxShownLength): string =>
+  input === null ? name : `${name} ${shown(input, maxLength)}`;
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
 const isRecord = (value: JsonValue | undefined): value is Readonly<Record<string, JsonValue>> =>

@@ -17,6 +17,8 @@ export type Weights = readonly (readonly [NamedOperation, weight: number])[];
 const swarmFactors = [0.05, 1, 1, 3];
 /** Each further pending write multiplies the possible states, so an object with this many gets only reads. */
 const maxPendingWrites = 3;
+/** The other atomic writes go alone, because a read may also hide a bug, for example by filling a cache. */
+const chanceOfOverlap = 0.5;
 
 export const operationsOfKind = ({ operations }: ObjectModel, kind: ModelOperation["kind"]): NamedOperation[] =>
   Object.entries(operations).filter(([, operation]) => operation.kind === kind);
@@ -59,11 +61,25 @@ export function drawRequest(object: TrackedObject, weights: Weights): ObjectRequ
   while (candidates.length > 0) {
     const chosen = object.site.random.pickWeighted(candidates);
     const request = drawInput(object, chosen);
-    if (request !== null) return request;
+    if (request !== null) return withOverlappingRead(object, request, chosen);
 
     candidates = candidates.filter(([named]) => named !== chosen);
   }
   return null;
+}
+
+function withOverlappingRead(
+  object: TrackedObject,
+  request: ObjectRequest,
+  [, operation]: NamedOperation,
+): ObjectRequest {
+  const { model, random } = object.site;
+  if (operation.kind !== "write" || operation.isAtomic !== true || !random.chance(chanceOfOverlap)) return request;
+
+  const atomicReads = operationsOfKind(model, "read").filter(([, { isAtomic }]) => isAtomic === true);
+  const read = drawInput(object, random.pick(atomicReads));
+  if (read !== null) object.overlappingReads.set(request, read);
+  return request;
 }
 
 /** Draws the read that shows whether an object answers again. Returns null if that read does not suit it now. */

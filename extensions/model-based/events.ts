@@ -14,7 +14,7 @@ export interface Draw {
 }
 
 /** One operation on an object, with its end. */
-export interface JournalEntry extends ObjectRequest {
+export interface SentCall extends ObjectRequest {
   /** When the operation was called. */
   readonly time_ns: TimeNs;
   readonly node: string;
@@ -24,6 +24,11 @@ export interface JournalEntry extends ObjectRequest {
   readonly seen: JsonValue;
   /** An older history lacks the draws. */
   readonly draw?: Draw;
+}
+
+export interface JournalEntry extends SentCall {
+  /** The reads that a second client has sent during this write, without those that got the same answer as the one before. */
+  readonly overlapping_reads?: readonly SentCall[];
 }
 
 export interface ObjectProblem extends Problem {
@@ -38,6 +43,8 @@ export interface ObjectProblem extends Problem {
   readonly is_before_faults?: true;
   /** Set if an operation was unanswered only through `node`, and another node has answered it. */
   readonly is_of_one_node?: true;
+  /** The write that was under way, if the wrong answer is that of a read which has overlapped it. */
+  readonly during?: ObjectRequest;
   /** The latest operations on the object, the oldest first. */
   readonly journal: readonly JournalEntry[];
   /** The names of all writes in the object's life, each once, with the latest first. An older history lacks them. */
@@ -47,6 +54,12 @@ export interface ObjectProblem extends Problem {
 }
 
 const ofOperation = { function: isString, input: isPresent, node: isString, seen: isPresent };
+const ofSentCall = {
+  ...ofOperation,
+  time_ns: isInteger,
+  outcome: oneOf([...outcomes, "unreliable"]),
+  draw: optional(object<Draw>({ random: listOf(isInteger), unique: isInteger, audit_index: optional(isInteger) })),
+};
 
 export const objectProblem = defineEvent<ObjectProblem>({
   what: "object-problem",
@@ -62,15 +75,9 @@ export const objectProblem = defineEvent<ObjectProblem>({
     is_of_one_node: optional(isTrue),
     writes: optional(listOf(isString)),
     undone_writes: optional(isInteger),
+    during: optional(object<ObjectRequest>({ function: isString, input: isPresent })),
     journal: listOf(
-      object<JournalEntry>({
-        ...ofOperation,
-        time_ns: isInteger,
-        outcome: oneOf([...outcomes, "unreliable"]),
-        draw: optional(
-          object<Draw>({ random: listOf(isInteger), unique: isInteger, audit_index: optional(isInteger) }),
-        ),
-      }),
+      object<JournalEntry>({ ...ofSentCall, overlapping_reads: optional(listOf(object<SentCall>(ofSentCall))) }),
     ),
   }),
   mark: () => "none",

@@ -1,3 +1,3 @@
 // What the package `minos-suite` exports of this extension.
-export type { ModelOperation, ObjectModel } from "./model.js";
+export type { Crash, ModelOperation, ObjectModel } from "./model.js";
 export { withObjectModels } from "./system.js";

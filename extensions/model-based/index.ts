@@ -1,3 +1,3 @@
 // What the built-in systems need in order to describe their objects.
-export type { DrawContext, ModelOperation, ObjectModel, ObjectView, Problem, StepResult } from "./model.js";
+export type { Crash, DrawContext, ModelOperation, ObjectModel, ObjectView, Problem, StepResult } from "./model.js";
 export { withObjectModels } from "./system.js";

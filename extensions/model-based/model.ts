@@ -13,6 +13,11 @@ export interface ObjectModel<State = unknown> {
   readonly initial: State;
   /** The operations, by the names of the client's functions. The first read also probes an object that has not answered. */
   readonly operations: Readonly<Record<string, ModelOperation<State>>>;
+  /**
+   * Returns all states in which the end of a node's process may leave an object that was in `state`, such as each prefix of
+   * the writes since the last sync. Default: the object keeps its state.
+   */
+  afterCrash?(state: State, crash: Crash): readonly State[];
   /** Creates a client for the node at this address. Default: the operations go through the system's own client. */
   connect?(address: Address): Client;
   /**
@@ -29,6 +34,15 @@ export interface ObjectModel<State = unknown> {
   readonly avoids?: readonly string[];
 }
 
+/** The end of one node's process. */
+export interface Crash {
+  /** `terminate` is an orderly shutdown. A process that has ended by itself counts as killed. */
+  readonly kind: "kill" | "power-cut" | "terminate";
+  readonly node: string;
+  /** All nodes that are down at this moment, including `node`. */
+  readonly down: ReadonlySet<string>;
+}
+
 export const operationKinds = ["write", "read", "replica-read"] as const;
 
 export interface ModelOperation<State = unknown> {
@@ -39,6 +53,11 @@ export interface ModelOperation<State = unknown> {
   readonly kind: (typeof operationKinds)[number];
   /** How often the operation is drawn, relative to the others. Default: 1. */
   readonly weight?: number;
+  /**
+   * Promises that a write takes effect at one moment, or that a read shows one moment. A second client then repeats such a
+   * read while such a write is under way. Default: false, and the operation overlaps no other on its object.
+   */
+  readonly isAtomic?: boolean;
   /** Draws an input, or returns undefined if the operation does not suit the object now. Default: the input is null. */
   draw?(choice: DrawContext<State>): JsonValue | undefined;
   /**

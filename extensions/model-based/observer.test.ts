@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { worstFirst } from "../../checker/common/worst-first.js";
 import { systemViolation, type CheckerResult } from "../../checker/index.js";
-import { nodeNames } from "../../cluster/index.js";
+import { nodeNames, type ClientRequest } from "../../cluster/index.js";
 import type { PanelInput } from "../../reports/index.js";
 import { reached } from "./looks.js";
 import type { ModelOperation, ObjectModel } from "./model.js";
@@ -326,6 +326,39 @@ describe("a write that got no answer, and shows only after the next audit,", () 
 
     expect(await run.trial()).toBe("stalled");
     expect(run.problems()).toMatchObject([{ kind: "stuck replica", node: "n2" }]);
+  });
+
+  /** Lets one write of each of 20 trials go unanswered and without effect. Returns the run, and those writes. */
+  async function afterManyUnansweredWrites() {
+    const run = beginRun();
+    const unanswered: ClientRequest[] = [];
+    for (let count = 1; count <= 20; count += 1) {
+      run.flaw = (request) => {
+        if (request.function !== "add" || unanswered.length === count) return undefined;
+        unanswered.push(request);
+        return { outcome: "info", error: "timeout" };
+      };
+      await run.trial();
+    }
+    run.flaw = () => undefined;
+    return { run, unanswered };
+  }
+
+  test("accuses nobody, however many others land with it, and however old they are", async () => {
+    const { run, unanswered } = await afterManyUnansweredWrites();
+    for (const { key, input } of unanswered) run.lists.get(key)?.push(Number(input));
+    await run.trial();
+
+    expect(await run.end()).toMatchObject({ valid: true });
+    expect(run.problems()).toEqual([]);
+  });
+
+  test("does not hide the loss of an acknowledged write, however many such writes the run has had", async () => {
+    const { run } = await afterManyUnansweredWrites();
+    run.flaw = readsLackFirst;
+    await run.trial();
+
+    expect(run.problems()[0]).toMatchObject({ kind: "wrong answer" });
   });
 
   test("does not explain a read that shows it only through the last node", async () => {

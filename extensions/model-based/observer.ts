@@ -2,7 +2,7 @@
 // trial and at the end.
 import { affectedNodes, type Checker, type ProgressSubject } from "../../checker/index.js";
 import { servingOf, type NodeName, type Serving } from "../../cluster/index.js";
-import { createRandom } from "../../common/index.js";
+import { createRandom, UsageError } from "../../common/index.js";
 import { runnerEvents, type FaultEvent, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import type { TimeForChecks } from "../../nemesis/index.js";
 import { boundOf, signalOfWait } from "../../run/index.js";
@@ -20,6 +20,7 @@ import { observeReplays } from "./small-programs/observer.js";
 import { modelsOf, withOnlyWrites } from "./system.js";
 import { ModelTally } from "./tally.js";
 import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./violations.js";
+import { workloadName } from "./workload.js";
 
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
@@ -33,7 +34,9 @@ export function observe(run: RunContext): Observer | null {
   const ofReplays = observeReplays(run, models);
   if (ofReplays !== null || models.length === 0) return ofReplays;
 
-  return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(narrowed, run);
+  if (run.test.on.isVirtual !== true) return new ModelObserver(narrowed, run);
+  if (run.test.workload.name === workloadName) throw new UsageError(`the workload ${workloadName} needs real nodes`);
+  return { checker: notSimulatedChecker };
 }
 
 /**

@@ -40,7 +40,11 @@ export const panel: Panel = {
       `These are the latest operations on ${object}, the newest first. The event "${objectProblem.what}" in history.jsonl has ${journal.length} of them in full.`,
     ];
 
-    const rows = journal.slice(-maxRows).toReversed().map(rowOf);
+    const calls = journal.flatMap((entry) => [
+      entry,
+      ...(entry.overlapping_reads ?? []).map((read) => ({ ...read, function: `meanwhile, ${read.function}` })),
+    ]);
+    const rows = calls.slice(-maxRows).toReversed().map(rowOf);
     return { paragraphs, table: { columns: ["called at", "node", "operation", "input", "answer"], rows } };
   },
 };

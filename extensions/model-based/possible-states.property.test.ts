@@ -3,11 +3,14 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
 import type { ModelOperation, ObjectModel } from "./model.js";
-import { PossibleStates, TooManyStates } from "./possible-states.js";
+import { TooManyStates, type Crashed } from "./possibilities.js";
+import { PossibleStates } from "./possible-states.js";
 import { listModel, type List } from "./testing/lists.js";
 
 const add = (item: number) => ({ function: "add", input: item });
 const list = { function: "list", input: null };
+const added = (item: number) => ({ type: "answered", request: add(item), seen: null }) as const;
+const listed = (seen: List) => ({ type: "answered", request: list, seen }) as const;
 
 test("each answer of a correct system is accepted, and none that lacks an item which was acknowledged or read", async () => {
   const actions = fc.array(fc.constantFrom("add", "lose answer", "apply oldest", "apply newest", "read"));
@@ -74,12 +77,11 @@ function afterTrials(count: number): PossibleStates {
 test.for([
   ["two trials", 2, [2, 0, 1]],
   ["three of five trials", 5, [5, 1, 0, 3]],
-  ["two of sixteen trials", 16, [0, 16, 1]],
 ] as const)("late writes of %s may land between the same two answers, and must then stay", ([, trials, seen]) => {
   const possible = afterTrials(trials);
   possible.accept(add(0), null);
 
-  expect(possible.acceptLateWrites([{ request: list, seen }])).toBe(true);
+  expect(possible.acceptLateWrites([listed(seen)])).toBe(true);
   expect(possible.accept(list, seen)).toBe(true);
   expect(possible.isExplainedByLateWrite(list, [0])).toBe(false);
 });
@@ -88,11 +90,53 @@ test.for([
   ["the loss of an acknowledged write", [1, 2]],
   ["a write that has taken effect twice", [0, 1, 2, 1]],
   ["a write that nobody has sent", [0, 1, 99]],
-] as const)("late writes of many trials do not explain %s, and do not end in too many states", ([, seen]) => {
-  const possible = afterTrials(12);
+] as const)("late writes of several trials do not explain %s", ([, seen]) => {
+  const possible = afterTrials(5);
   possible.accept(add(0), null);
 
-  expect(possible.acceptLateWrites([{ request: list, seen }])).toBe(false);
+  expect(possible.acceptLateWrites([listed(seen)])).toBe(false);
+});
+
+test("a search that cannot try all late writes says so, and does not call the answer wrong", () => {
+  const possible = afterTrials(20);
+
+  expect(possible.unseenWriteCount).toBe(20);
+  expect(() => possible.acceptLateWrites([listed([20, 1])])).toThrow(/too many unanswered writes to rule out/);
+});
+
+test("a settled write that a read has shown is not unseen", () => {
+  const possible = new PossibleStates(listModel);
+  possible.addPending(add(1));
+  possible.addPending(add(2));
+  possible.settle();
+  possible.accept(list, [2]);
+
+  expect(possible.unseenWriteCount).toBe(1);
+});
+
+test.for([
+  [[[], [1]], true],
+  [[[1]], true],
+  [[[]], true],
+  [[[1], []], false],
+  [[[2]], false],
+] as const)("reads that overlap the addition of 1 may answer %j: %s", ([answers, isAllowed]) => {
+  const possible = new PossibleStates(listModel);
+
+  expect(possible.apply({ type: "concurrent", sequences: [[added(1)], answers.map(listed)] })).toBe(isAllowed);
+  expect(possible.states).toEqual([isAllowed ? [1] : []]);
+});
+
+test("a write that overlaps a crash may come before or after it, and a certain crash must leave its mark", () => {
+  const crash = { kind: "kill", node: "n1", down: new Set(["n1"]) } as const;
+  const statesAfter = (crashed: Crashed) => {
+    const possible = afterAdding({ ...listModel, afterCrash: () => [[]] }, [1]);
+    possible.apply({ type: "concurrent", sequences: [[added(2)], [crashed]] });
+    return new Set(possible.states);
+  };
+
+  expect(statesAfter({ type: "crashed", crash, isCertain: true })).toEqual(new Set([[], [2]]));
+  expect(statesAfter({ type: "crashed", crash, isCertain: false })).toEqual(new Set([[], [2], [1, 2]]));
 });
 
 function afterAdding(model: ObjectModel<List>, items: List): PossibleStates {

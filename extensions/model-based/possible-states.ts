@@ -1,7 +1,8 @@
 // Keeps all states in which one object may be.
 //
 // An object has a single writer, so it has one state for as long as every write is answered. A write without an answer is
-// pending: it may take effect once, at any later moment, or never. Each answer then rules some states out:
+// pending: it may take effect once, at any later moment, or never. A crash leaves the states that the model allows. Each
+// answer then rules some states out:
 //
 //   add 1   ok             [1]
 //   add 2   no answer      [1]  [1 2]
@@ -10,74 +11,33 @@
 //
 // The states would multiply with each trial, so an audit settles the pending writes: they have happened by then, or
 // never will. No system promises that. So before an answer counts as wrong, `acceptLateWrites` goes through the
-// object's past again, and keeps the writes of each audit pending in turn. If that explains the answer, the late write has
-// happened, and all further answers must show it too. Keeping the writes of all audits pending would leave too many states.
-// So if no single audit explains the answer, a search lets two of those writes take effect, then three, and so on.
+// object's past again, and settles nothing. If that explains the answer, a late write has happened, and all further
+// answers must show it too. If that search meets its limits, nobody knows, and the object is given up. That is rare,
+// because a program replaces its object before that has many unseen writes.
 import type { JsonValue } from "../../cluster/index.js";
 import { orElse } from "../../common/index.js";
 import { canonical, isSameJson } from "../../history/index.js";
 import type { ObjectModel, ObjectRequest } from "./model.js";
-import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
-
-interface Possibility {
-  readonly state: unknown;
-  /** The pending writes that have not taken effect on the way to this state. */
-  readonly left: readonly ObjectRequest[];
-}
-
-export interface Answer {
-  readonly request: ObjectRequest;
-  readonly seen: JsonValue;
-}
-
-type Happening =
-  | ({ readonly type: "answered" } & Answer)
-  | { readonly type: "unanswered"; readonly request: ObjectRequest }
-  | { readonly type: "settled"; readonly requests: readonly ObjectRequest[] };
-
-/** Settled writes that may have taken effect late, with the states that this leaves possible. */
-interface Explanation {
-  readonly late: readonly ObjectRequest[];
-  readonly replayed: PossibleStates;
-}
+import { TooManyStates, Transitions, type Happening, type Limits, type Possibility } from "./possibilities.js";
+import { operationOf, resultsOfStep } from "./step.js";
 
 /** Each operation takes a step from every state, on the event loop that also sends the workload. */
-const maxPossibilities = 500;
-/** A replay has the pending writes of two trials at once, and happens only before a violation is reported. */
-const maxPossibilitiesOfReplay = 2_000;
+const limitsOfRun: Limits = { possibilities: 500, steps: Infinity };
+/** A search through the past happens only before a violation is reported. */
+const limitsOfSearch: Limits = { possibilities: 20_000, steps: 500_000 };
 
-/** The search for the late writes of several audits takes this many of the latest writes, and lets them land within so many operations. */
-const searchLimits = { writes: 16, operations: 100, states: 1_000 };
-
-export class TooManyStates extends Error {
-  constructor() {
-    super("unanswered writes have left too many states possible");
-  }
-}
-
-/** Whether `requests` has each of `others` at least as often. A request that was repeated is the same object. */
-function hasAll(requests: readonly ObjectRequest[], others: readonly ObjectRequest[]): boolean {
-  const countIn = (list: readonly ObjectRequest[], wanted: ObjectRequest): number =>
-    list.filter((request) => request === wanted).length;
-  return others.every((other) => countIn(requests, other) >= countIn(others, other));
-}
+const searchWasCut =
+  "an answer differed from the model, and there were too many unanswered writes to rule out that they had caused it";
 
 /** The methods throw TooManyStates, and whatever the model throws. */
 export class PossibleStates {
+  readonly #transitions: Transitions;
   #possibilities: readonly Possibility[];
-  readonly #past: Happening[] = [];
-  /** The settled writes that may have taken effect late, as an answer has shown. No replay of the past settles them. */
-  #late: readonly ObjectRequest[] = [];
-  /** Only in a search: copies of settled writes that are pending again, each with its original. */
-  readonly #revived = new Map<ObjectRequest, ObjectRequest>();
-  /** Only in a search: how many of those may take effect. */
-  #maxLanded = 0;
+  #past: Happening[] = [];
 
-  constructor(
-    private readonly model: ObjectModel,
-    private readonly limit = maxPossibilities,
-  ) {
-    this.#possibilities = [{ state: calling("`initial`", () => frozenJson(model.initial)), left: [] }];
+  constructor(private readonly model: ObjectModel) {
+    this.#transitions = new Transitions(model, limitsOfRun);
+    this.#possibilities = this.#transitions.initial();
   }
 
   /** The states, beginning with the one that needs the fewest pending writes. */
@@ -89,123 +49,78 @@ export class PossibleStates {
     return [...new Set(this.#possibilities.flatMap(({ left }) => left))];
   }
 
-  /** The distinct answers that the request may get now. */
-  expected(request: ObjectRequest, seen: JsonValue): readonly JsonValue[] {
-    const results = this.states.flatMap((state) => resultsOfStep(this.model, state, request, seen));
-    return [...new Map(results.map(({ output }) => [canonical(output), output])).values()];
+  /** How many settled writes may not have taken effect. Each multiplies the states of a search for late writes. */
+  get unseenWriteCount(): number {
+    return Math.max(...this.#possibilities.map(({ unseen }) => unseen.length));
+  }
+
+  /** The distinct answers that the request may get now, or after any one of the happenings in `meanwhile`. */
+  expected(request: ObjectRequest, seen: JsonValue, meanwhile: readonly Happening[] = []): readonly JsonValue[] {
+    const later = meanwhile.flatMap((happening) => this.#transitions.after(this.#possibilities, happening));
+    const outputs = this.#outputsOf([...this.#possibilities, ...later], request, seen);
+    return [...new Map(outputs.map((output) => [canonical(output), output])).values()];
   }
 
   allows(request: ObjectRequest, seen: JsonValue): boolean {
-    return this.expected(request, seen).some((output) => isSameJson(output, seen));
+    return this.#isRightIn(this.#possibilities, request, seen);
   }
 
-  /** Keeps the states that explain the answer. If none does, this changes nothing, and returns false. */
-  accept(request: ObjectRequest, seen: JsonValue): boolean {
-    const fitting = this.#possibilities.flatMap(({ state, left }) =>
-      resultsOfStep(this.model, state, request, seen)
-        .filter(({ output }) => isSameJson(output, seen))
-        .map((result) => ({ state: result.state, left })),
-    );
+  /** Whether `apply` would return true. */
+  explains(happening: Happening): boolean {
+    return this.#transitions.after(this.#possibilities, happening).length > 0;
+  }
+
+  /** Keeps the states that explain the answers of the happening. If none does, this changes nothing, and returns false. */
+  apply(happening: Happening): boolean {
+    const fitting = this.#transitions.after(this.#possibilities, happening);
     if (fitting.length === 0) return false;
 
-    this.#past.push({ type: "answered", request, seen });
-    this.#possibilities = this.#reachableFrom(fitting);
+    this.#past.push(happening);
+    this.#possibilities = fitting;
     return true;
   }
 
-  addPending(request: ObjectRequest): void {
-    this.#past.push({ type: "unanswered", request });
-    this.#changePending((left) => [...left, request]);
+  accept(request: ObjectRequest, seen: JsonValue): boolean {
+    return this.apply({ type: "answered", request, seen });
   }
 
-  /** From now on, none of the pending writes but those in `kept` takes effect. Each may still have done so already. */
-  settle(kept: readonly ObjectRequest[] = []): void {
-    this.#past.push({ type: "settled", requests: this.pending });
-    this.#changePending((left) => left.filter((request) => kept.includes(request)));
+  addPending(request: ObjectRequest): void {
+    this.apply({ type: "unanswered", request });
+  }
+
+  /** From now on, none of the pending writes takes effect. Each may still have done so already. */
+  settle(): void {
+    if (this.pending.length > 0) this.apply({ type: "settled" });
   }
 
   /**
-   * Accepts a series of answers if they are all right, in their order, once the writes that audits have settled may have
-   * taken effect later. Otherwise this changes nothing, and returns false.
+   * Accepts a series of happenings if their answers are all right once the writes that audits have settled may have taken
+   * effect later. If they certainly are not, this changes nothing, and returns false.
    */
-  acceptLateWrites(answers: readonly Answer[]): boolean {
-    const explanations = this.#explanationsOf(answers);
-    if (explanations.length === 0) return false;
+  acceptLateWrites(happenings: readonly Happening[]): boolean {
+    const fitting = this.#searchLateWrites(happenings);
+    if (fitting.length === 0) return false;
 
-    this.#late = [...new Set([...this.#late, ...explanations.flatMap(({ late }) => late)])];
-    this.#past.push(...answers.map((answer) => ({ type: "answered" as const, ...answer })));
-    this.#possibilities = this.#reachableFrom(explanations.flatMap(({ replayed }) => replayed.#possibilities));
+    this.#past = [...this.#past.filter(({ type }) => type !== "settled"), ...happenings];
+    this.#possibilities = fitting;
     return true;
   }
 
   /** Whether `acceptLateWrites` would accept this answer by itself. */
   isExplainedByLateWrite(request: ObjectRequest, seen: JsonValue): boolean {
-    return this.#explanationsOf([{ request, seen }]).length > 0;
+    return this.#searchLateWrites([{ type: "answered", request, seen }]).length > 0;
   }
 
-  #explanationsOf(answers: readonly Answer[]): readonly Explanation[] {
-    const replay = (late: readonly ObjectRequest[]): Explanation => ({ late, replayed: this.#replayedKeeping(late) });
-    const fits = ({ replayed }: Explanation): boolean => replayed.#acceptAll(answers);
+  #searchLateWrites(happenings: readonly Happening[]): readonly Possibility[] {
+    const unsettled = this.#past.filter(({ type }) => type !== "settled");
+    if (unsettled.length === this.#past.length) return [];
 
-    const settled = this.#past.flatMap((happening) => (happening.type === "settled" ? [happening.requests] : []));
-    const ofEachAudit = settled.filter((late) => late.length > 0).map(replay);
-    const unseen = new Set(ofEachAudit.flatMap(({ replayed }) => replayed.pending));
-    const explanations = ofEachAudit.filter(fits);
-    if (explanations.length > 0 || ofEachAudit.length < 2) return explanations;
-
-    let candidates = [...unseen].slice(-searchLimits.writes);
-    let count = 2;
-    while (count <= candidates.length) {
-      const choices = orElse(null, () => this.#searchLateWrites(candidates, count, answers));
-      if (choices === null) {
-        // The search has had too many states. It goes on with the later half of the writes, which is more likely to land.
-        candidates = candidates.slice(Math.ceil(candidates.length / 2));
-        continue;
-      }
-
-      // The search may apply a write that has already taken effect, so a replay must confirm its result.
-      const explanation = choices.values().take(searchLimits.writes).map(replay).find(fits);
-      if (explanation !== undefined) return [explanation];
-      count += 1;
+    const search = new Transitions(this.model, limitsOfSearch);
+    try {
+      return search.afterAll(search.initial(), [...unsettled, ...happenings]);
+    } catch (error) {
+      throw error instanceof TooManyStates ? new TooManyStates(searchWasCut) : error;
     }
-    return [];
-  }
-
-  /** The choices of at most `count` of these settled writes that may explain the answers. */
-  #searchLateWrites(
-    candidates: readonly ObjectRequest[],
-    count: number,
-    answers: readonly Answer[],
-  ): readonly (readonly ObjectRequest[])[] {
-    const search = new PossibleStates(this.model, searchLimits.states);
-    search.#maxLanded = count;
-    const firstIndex = this.#past.length - searchLimits.operations;
-    const waiting: ObjectRequest[] = [];
-
-    for (const [index, happening] of this.#past.entries()) {
-      search.#repeat(happening, [...this.#late, ...search.#revived.keys()]);
-      if (happening.type === "settled")
-        waiting.push(...happening.requests.filter((write) => candidates.includes(write)));
-      if (index >= firstIndex) for (const write of waiting.splice(0)) search.#revive(write);
-    }
-    return search.#acceptAll(answers) ? search.#possibilities.map(({ left }) => search.#landedBefore(left)) : [];
-  }
-
-  #revive(write: ObjectRequest): void {
-    if (this.#revived.values().some((original) => original === write)) return;
-
-    const copy = { ...write };
-    this.#revived.set(copy, write);
-    this.addPending(copy);
-  }
-
-  /** The originals of the revived writes that are not among those `left`. */
-  #landedBefore(left: readonly ObjectRequest[]): readonly ObjectRequest[] {
-    return [...this.#revived].flatMap(([copy, original]) => (left.includes(copy) ? [] : [original]));
-  }
-
-  #acceptAll(answers: readonly Answer[]): boolean {
-    return answers.every(({ request, seen }) => this.accept(request, seen));
   }
 
   /**
@@ -213,15 +128,15 @@ export class PossibleStates {
    * gives that answer. It is null too if at least half of them do, because an answer such as "not found" points to no moment.
    */
   writesUndoneBy(request: ObjectRequest, seen: JsonValue): number | null {
-    const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
+    const replay = new Transitions(this.model, limitsOfSearch);
+    let possibilities = replay.initial();
     // The request was not drawn for the earlier states, so the model may throw there without having a mistake.
-    const isRight = (): boolean => orElse(false, () => replayed.allows(request, seen));
+    const isRight = (): boolean => orElse(false, () => this.#isRightIn(possibilities, request, seen));
 
     const wasRightBeforeWrite: boolean[] = [];
     for (const happening of this.#past) {
-      const isWrite = happening.type === "answered" && operationOf(this.model, happening.request).kind === "write";
-      if (isWrite) wasRightBeforeWrite.push(isRight());
-      replayed.#repeat(happening, this.#late);
+      if (this.#acknowledgesWrite(happening)) wasRightBeforeWrite.push(isRight());
+      possibilities = replay.after(possibilities, happening);
     }
 
     const rightCount = wasRightBeforeWrite.filter(Boolean).length;
@@ -229,53 +144,19 @@ export class PossibleStates {
     return wasRightBeforeWrite.length - wasRightBeforeWrite.lastIndexOf(true);
   }
 
-  #replayedKeeping(late: readonly ObjectRequest[]): PossibleStates {
-    const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
-    const kept = [...this.#late, ...late];
-    for (const happening of this.#past) replayed.#repeat(happening, kept);
-    return replayed;
+  #acknowledgesWrite(happening: Happening): boolean {
+    if (happening.type === "concurrent")
+      return happening.sequences.flat().some((part) => this.#acknowledgesWrite(part));
+    return happening.type === "answered" && operationOf(this.model, happening.request).kind === "write";
   }
 
-  #repeat(happening: Happening, late: readonly ObjectRequest[]): void {
-    if (happening.type === "answered") this.accept(happening.request, happening.seen);
-    else if (happening.type === "unanswered") this.addPending(happening.request);
-    else this.settle(late);
+  #outputsOf(possibilities: readonly Possibility[], request: ObjectRequest, seen: JsonValue): readonly JsonValue[] {
+    return possibilities
+      .flatMap(({ state }) => resultsOfStep(this.model, state, request, seen))
+      .map(({ output }) => output);
   }
 
-  #changePending(change: (left: readonly ObjectRequest[]) => readonly ObjectRequest[]): void {
-    const changed = this.#possibilities.map(({ state, left }) => ({ state, left: change(left) }));
-    this.#possibilities = this.#reachableFrom(changed);
-  }
-
-  /** Adds what the pending writes can make of these possibilities, in any order. */
-  #reachableFrom(seeds: readonly Possibility[]): readonly Possibility[] {
-    if (seeds.length === 1 && seeds[0]?.left.length === 0) return seeds;
-
-    const reached: Possibility[] = [];
-    const reachedByState = new Map<string, readonly Possibility[]>();
-    const add = (possibility: Possibility): void => {
-      const text = JSON.stringify(possibility.state);
-      const alike = reachedByState.get(text) ?? [];
-      // The same state with more writes left allows all that this one does.
-      if (alike.some(({ left }) => hasAll(left, possibility.left))) return;
-      if (reached.length === this.limit) throw new TooManyStates();
-
-      reachedByState.set(text, [...alike, possibility]);
-      reached.push(possibility);
-    };
-
-    for (const seed of seeds.toSorted((first, second) => second.left.length - first.left.length)) add(seed);
-
-    // This loop also visits the possibilities that it adds.
-    for (const { state, left } of reached) {
-      const mayLand = this.#landedBefore(left).length < this.#maxLanded;
-      for (const request of new Set(left)) {
-        if (!mayLand && this.#revived.has(request)) continue;
-
-        const rest = left.toSpliced(left.indexOf(request), 1);
-        for (const next of resultsOfStep(this.model, state, request, undefined)) add({ state: next.state, left: rest });
-      }
-    }
-    return reached;
+  #isRightIn(possibilities: readonly Possibility[], request: ObjectRequest, seen: JsonValue): boolean {
+    return this.#outputsOf(possibilities, request, seen).some((output) => isSameJson(output, seen));
   }
 }

@@ -10,9 +10,9 @@ import { messageOf } from "../../common/index.js";
 import { audit, type Gap } from "./audit.js";
 import type { CalmPeriod } from "./calm-period.js";
 import { drawProbe, drawRequest, drawWeights, type Weights } from "./draws.js";
-import { TooManyStates } from "./possible-states.js";
-import { TrackedObject, type ObjectSite } from "./tracked-object.js";
-import { isAnswered, untilAnswered } from "./until-answered.js";
+import { TooManyStates } from "./possibilities.js";
+import { isAnswered, TrackedObject, type ObjectSite } from "./tracked-object.js";
+import { untilAnswered } from "./until-answered.js";
 
 export interface ProgramSite extends ObjectSite {
   /** Returns a key that no object of the run has had. */
@@ -29,6 +29,11 @@ export const maxOperations = { ofBurst: 8, ofSeries: 80 };
 const maxSeriesMs = 2_000;
 /** An object remembers its past, so it is replaced at its first complete audit after this many operations. */
 const maxOperationsOfObject = 5_000;
+/**
+ * An object with more unseen writes than this is replaced, so that a search can still try all ways in which they may land late
+ * (possible-states.ts). After an incomplete audit it stays longer, because one of its replicas may be stuck.
+ */
+const maxUnseenWrites = { afterCompleteAudit: 2, otherwise: 4 };
 const chanceOfNewWeights = 0.25;
 /** A burst goes through a node at which something has just changed with this chance, and otherwise through any. */
 const chanceOfConcernedNode = 0.6;
@@ -40,6 +45,11 @@ export interface AuditResult {
   readonly gap: Gap | null;
   /** Whether the object has contradicted its model, or was given up. */
   readonly isOver: boolean;
+}
+
+function isTooOld({ journal, unseenWriteCount }: TrackedObject, wasAuditComplete: boolean): boolean {
+  if (!wasAuditComplete) return unseenWriteCount > maxUnseenWrites.otherwise;
+  return unseenWriteCount > maxUnseenWrites.afterCompleteAudit || journal.length > maxOperationsOfObject;
 }
 
 export class Program {
@@ -98,7 +108,7 @@ export class Program {
       return found;
     });
 
-    const isOld = gap === null && (this.#object?.journal.length ?? 0) > maxOperationsOfObject;
+    const isOld = this.#object !== null && isTooOld(this.#object, gap === null);
     const isOver = this.#object?.isOver === true;
     if (isOld || isOver) {
       this.#object = null;

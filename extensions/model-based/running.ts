@@ -4,5 +4,12 @@ import { reached } from "./looks.js";
 import { observe } from "./observer.js";
 import { panel } from "./panel.js";
 import { experiments } from "./small-programs/experiments.js";
+import { workloadOfSystem } from "./workload.js";
 
-export const running = { observe, reached, experiments, panels: [panel] } satisfies Partial<Extension>;
+export const running = {
+  workloadOfSystem,
+  observe,
+  reached,
+  experiments,
+  panels: [panel],
+} satisfies Partial<Extension>;

@@ -2,7 +2,7 @@
 import type { JsonValue } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { notJsonIn } from "../../history/index.js";
-import type { ModelOperation, ObjectModel, ObjectRequest, StepResult } from "./model.js";
+import type { Crash, ModelOperation, ObjectModel, ObjectRequest, StepResult } from "./model.js";
 
 export function operationOf({ name, operations }: ObjectModel, request: ObjectRequest): ModelOperation {
   const operation = operations[request.function];
@@ -36,6 +36,17 @@ export function calling<Result>(what: string, call: () => Result): Result {
   } catch (error) {
     throw new Error(`${what} has failed: ${messageOf(error)}`, { cause: error });
   }
+}
+
+/** Throws if the model has a mistake. */
+export function statesAfterCrash(model: ObjectModel, state: unknown, crash: Crash): readonly unknown[] {
+  return calling("`afterCrash`", () => {
+    const states: unknown = model.afterCrash === undefined ? [state] : model.afterCrash(state, crash);
+    // A state that is a list itself would otherwise pass for a list of states.
+    if (!Array.isArray(states) || states.length === 0 || states === state)
+      throw new Error("it must return a list of at least one state, such as [state]");
+    return states.map(frozenJson);
+  });
 }
 
 const isStepResult = (result: unknown): boolean =>

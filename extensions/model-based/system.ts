@@ -20,6 +20,7 @@ const fields = <Entries extends v.ObjectEntries>(entries: Entries) =>
 const operationSchema = fields({
   kind: v.picklist(operationKinds, `expected one of ${operationKinds.join(", ")}`),
   weight: v.optional(v.pipe(v.number(), v.finite(), v.minValue(0))),
+  isAtomic: v.optional(v.boolean("expected true or false")),
   step: method,
   ...v.entriesFromList(["draw", "audit", "isReliable", "hasCaughtUp"], v.optional(method)),
 });
@@ -29,8 +30,7 @@ const modelSchema = fields({
   objects: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(maxObjects))),
   initial: v.unknown(),
   operations: v.record(v.string(), operationSchema),
-  connect: v.optional(method),
-  excuse: v.optional(method),
+  ...v.entriesFromList(["afterCrash", "connect", "excuse"], v.optional(method)),
   ...v.entriesFromList(["limitations", "avoids"], v.optional(v.array(v.string()))),
 });
 
@@ -48,6 +48,15 @@ function assertModels(models: readonly ObjectModel[]): void {
     const kinds = new Set(Object.values(operations).map(({ kind }) => kind));
     if (!kinds.has("write") || !kinds.has("read"))
       throw new UsageError(`withObjectModels(): the model ${name} needs at least one write and one read`, hint);
+
+    const atomicKinds = new Set(
+      Object.values(operations).flatMap(({ kind, isAtomic }) => (isAtomic === true ? kind : [])),
+    );
+    if (atomicKinds.size > 0 && !(atomicKinds.has("write") && atomicKinds.has("read")))
+      throw new UsageError(
+        `withObjectModels(): in the model ${name}, no operations could overlap`,
+        "give `isAtomic: true` to at least one write and one read",
+      );
   }
 }
 

@@ -1,15 +1,20 @@
-// One object under test. It sends one operation at a time, and judges each answer against the possible states.
+// One object under test. It sends one operation at a time, and judges each answer against the possible states. Only a crash, and
+// the reads of a second client during an atomic write, can overlap an operation.
 //
 // After a problem, nobody knows the object's state. So the object is then over, and its program goes on with a new key.
 import type { ClientReply, ClientRequest, JsonValue, NodeName } from "../../cluster/index.js";
 import { orElse, type Random } from "../../common/index.js";
 import { isSameJson, type TimeNs } from "../../history/index.js";
-import type { Draw, JournalEntry, ObjectProblem } from "./events.js";
+import type { Draw, JournalEntry, ObjectProblem, SentCall } from "./events.js";
 import type { Disturbance, FaultsSeen } from "./faults-seen.js";
 import type { ObjectModel, ObjectRequest, ObjectView, Problem } from "./model.js";
-import { PossibleStates, type Answer } from "./possible-states.js";
+import type { Answer, Crashed, Happening } from "./possibilities.js";
+import { PossibleStates } from "./possible-states.js";
 import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
 import { countIn, lateWrite, type ModelTally } from "./tally.js";
+
+/** Who sends a request. The reads that overlap a write need a connection of their own. */
+export type Sender = "writer" | "reader";
 
 /** What an object needs of its run. */
 export interface ObjectSite {
@@ -18,8 +23,8 @@ export interface ObjectSite {
   readonly faultsSeen: FaultsSeen;
   readonly tally: ModelTally;
   readonly nowNs: () => TimeNs;
-  /** Sends one request. It never rejects, and each node takes one request at a time. */
-  readonly invoke: (node: NodeName, request: ClientRequest) => Promise<ClientReply>;
+  /** Sends one request. It never rejects, and each node takes one request of each sender at a time. */
+  readonly invoke: (node: NodeName, request: ClientRequest, sender: Sender) => Promise<ClientReply>;
   readonly onProblem: (problem: ObjectProblem) => void;
   /** Is told that an object may have been wrong since that time, although Minos reports no problem. */
   readonly onExcuse: (key: string, why: string, sinceNs: TimeNs) => void;
@@ -27,18 +32,38 @@ export interface ObjectSite {
 
 /** A problem is stored with this many of the latest operations, and of the answers that the model allows. */
 const maxStored = { operations: 2_000, answers: 8 };
+/** A write that hangs gets no more reads than this. */
+const maxOverlappingReads = 200;
+
+export const isAnswered = ({ outcome }: SentCall): boolean => outcome === "ok" || outcome === "unreliable";
+
+export const answerOf = ({ function: name, input, seen }: Pick<SentCall, "function" | "input" | "seen">): Answer => ({
+  type: "answered",
+  request: { function: name, input },
+  seen,
+});
+
+function concurrently(...sequences: readonly (readonly Happening[])[]): Happening {
+  const [only, ...others] = sequences.flat();
+  return only !== undefined && others.length === 0 ? only : { type: "concurrent", sequences };
+}
 
 export class TrackedObject {
-  readonly possible: PossibleStates;
   readonly journal: JournalEntry[] = [];
   /** How each drawn request came about. */
   readonly draws = new WeakMap<ObjectRequest, Draw>();
+  /** The read that is to overlap a write, if there is one. */
+  readonly overlappingReads = new WeakMap<ObjectRequest, ObjectRequest>();
   /** Why the object takes no further operation, or null while it does. */
   whyOver: string | null = null;
   /** Whether the object is over without having contradicted its model. */
   isGivenUp = false;
   /** How often only a late write has explained an answer. */
   lateWriteCount = 0;
+  readonly #possible: PossibleStates;
+  /** How many of the run's crashes the possible states know of. */
+  #crashCount: number;
+  #isPerforming = false;
   #drawCount = 0;
   #isCalm: boolean;
   #disturbance: Disturbance;
@@ -51,7 +76,8 @@ export class TrackedObject {
     readonly key: string,
     readonly site: ObjectSite,
   ) {
-    this.possible = new PossibleStates(site.model);
+    this.#possible = new PossibleStates(site.model);
+    this.#crashCount = site.faultsSeen.crashes.length;
     this.#disturbance = site.faultsSeen.current();
     this.#isCalm = site.faultsSeen.kindsOfRun.size === 0;
     this.#audited = { state: site.model.initial, timeNs: site.nowNs() };
@@ -60,6 +86,23 @@ export class TrackedObject {
 
   get isOver(): boolean {
     return this.whyOver !== null;
+  }
+
+  /** The states after all crashes so far. A crash during an operation is left for `perform`, which allows either order. */
+  get possible(): PossibleStates {
+    if (!this.#isPerforming) for (const crashed of this.#takeCrashes()) this.#possible.apply(crashed);
+    return this.#possible;
+  }
+
+  get unseenWriteCount(): number {
+    return this.#possible.unseenWriteCount;
+  }
+
+  #takeCrashes(): readonly Crashed[] {
+    const { model, faultsSeen } = this.site;
+    const crashes = faultsSeen.crashes.slice(this.#crashCount);
+    this.#crashCount += crashes.length;
+    return model.afterCrash === undefined ? [] : crashes;
   }
 
   view(): ObjectView {
@@ -104,23 +147,52 @@ export class TrackedObject {
 
   /** Sends a write or a read, and judges its answer. */
   async perform(request: ObjectRequest, node: NodeName): Promise<JournalEntry> {
-    const entry = await this.send(request, node);
-    const isWrite = operationOf(this.site.model, request).kind === "write";
-    this.journal.push(entry);
+    const read = this.overlappingReads.get(request);
+    if (read === undefined) return this.#perform(request, () => this.send(request, node));
 
-    if (entry.outcome === "ok") this.#judge(request, entry, isWrite);
-    else if (isWrite && entry.outcome !== "fail") this.possible.addPending(request);
+    // A read that goes ahead opens the reader's connection, which may take longer than the whole write.
+    const ahead = await this.#perform(read, () => this.send(read, node, "reader"));
+    if (this.isOver || !isAnswered(ahead)) return ahead;
+    return this.#perform(request, () => this.#sendWithReads(request, read, node));
+  }
+
+  async #perform(request: ObjectRequest, send: () => Promise<JournalEntry>): Promise<JournalEntry> {
+    const [before] = this.possible.states;
+
+    this.#isPerforming = true;
+    const entry = await send().finally(() => {
+      this.#isPerforming = false;
+    });
+
+    this.journal.push(entry);
+    this.#judge(request, entry, before);
     return entry;
   }
 
+  async #sendWithReads(write: ObjectRequest, read: ObjectRequest, node: NodeName): Promise<JournalEntry> {
+    const reads: SentCall[] = [];
+    const written = new AbortController();
+
+    const keepReading = async (): Promise<void> => {
+      do reads.push(await this.send(read, node, "reader"));
+      while (!written.signal.aborted && reads.length < maxOverlappingReads && reads.at(-1)?.outcome === "ok");
+    };
+    const writing = this.send(write, node).finally(() => written.abort());
+    const [entry] = await Promise.all([writing, keepReading()]);
+
+    const differsFromPrevious = ({ outcome, seen }: SentCall, index: number): boolean =>
+      index === 0 || outcome !== "ok" || !isSameJson(seen, reads[index - 1]?.seen);
+    return { ...entry, overlapping_reads: reads.filter(differsFromPrevious) };
+  }
+
   /** Sends an operation, and leaves its answer to the caller. */
-  async send(request: ObjectRequest, node: NodeName): Promise<JournalEntry> {
+  async send(request: ObjectRequest, node: NodeName, sender: Sender = "writer"): Promise<SentCall> {
     const { model, tally, nowNs, invoke } = this.site;
     const draw = this.draws.get(request);
     const call = { time_ns: nowNs(), node, ...request, ...(draw !== undefined && { draw }) };
 
     tally.sent.add(request.function);
-    const { outcome, output, error } = await invoke(node, { key: this.key, ...request });
+    const { outcome, output, error } = await invoke(node, { key: this.key, ...request }, sender);
     if (outcome !== "ok") {
       tally.lastErrors.set(request.function, error ?? outcome);
       return { outcome, seen: error, ...call };
@@ -136,16 +208,34 @@ export class TrackedObject {
     return { outcome: isReliable ? "ok" : "unreliable", seen, ...call };
   }
 
-  #judge(request: ObjectRequest, { node, seen }: JournalEntry, isWrite: boolean): void {
-    const { possible } = this;
-    const { tally } = this.site;
-    const [before] = possible.states;
-    countIn(tally.judged, request.function);
+  #judge(request: ObjectRequest, entry: JournalEntry, before: unknown): void {
+    const { node, outcome, seen, overlapping_reads: overlapping = [] } = entry;
+    const { model, tally } = this.site;
+    const possible = this.#possible;
+    const isWrite = operationOf(model, request).kind === "write";
 
-    if (!possible.accept(request, seen)) {
-      this.report({ kind: "wrong answer", ...request, node, seen, expected: possible.expected(request, seen) });
+    const own: Happening[] = [];
+    if (outcome === "ok") own.push({ type: "answered", request, seen });
+    else if (isWrite && outcome !== "fail") own.push({ type: "unanswered", request });
+
+    const crashes = this.#takeCrashes();
+    const reads = overlapping.filter((read) => read.outcome === "ok").map(answerOf);
+    const withReads = (count: number): Happening => concurrently(own, crashes, reads.slice(0, count));
+    for (const happening of [...own, ...reads])
+      if (happening.type === "answered") countIn(tally.judged, happening.request.function);
+
+    if (!possible.apply(withReads(reads.length))) {
+      const isOwnRight = possible.explains(withReads(0));
+      const wrongRead = isOwnRight ? reads.find((_, index) => !possible.explains(withReads(index + 1))) : undefined;
+      const wrong = wrongRead ?? answerOf(entry);
+      const meanwhile = [concurrently(crashes), ...(isOwnRight ? [withReads(0)] : [])];
+      const expected = possible.expected(wrong.request, wrong.seen, meanwhile);
+
+      const problem = { kind: "wrong answer", ...wrong.request, node, seen: wrong.seen, expected } as const;
+      this.report({ ...problem, ...(isOwnRight && { during: request }) }, [withReads(reads.length)]);
       return;
     }
+    if (outcome !== "ok") return;
 
     if (isWrite) this.#writesSinceDisturbance += 1;
     if (!isWrite) tally.wouldNoticeLoss ||= this.#needsLastWrite(request, seen);
@@ -171,14 +261,16 @@ export class TrackedObject {
   }
 
   /**
-   * Ends the object, and records the problem unless the model excuses it. If a late write explains both the problem and the
-   * answers that the object has given `since`, there is no problem, and the object goes on with that write.
+   * Ends the object, and records the problem unless the model excuses it. If a late write explains the `evidence`, which
+   * includes the wrong answer, there is no problem, and the object goes on with that write.
    */
-  report(problem: Problem & Pick<ObjectProblem, "is_of_one_node">, since: readonly Answer[] = []): void {
+  report(
+    problem: Problem & Pick<ObjectProblem, "is_of_one_node" | "during">,
+    evidence: readonly Happening[] = [],
+  ): void {
     if (this.isExcused(problem)) return;
 
-    const answer = { request: { function: problem.function, input: problem.input }, seen: problem.seen };
-    if (problem.kind !== "unanswered operation" && this.possible.acceptLateWrites([answer, ...since])) {
+    if (evidence.length > 0 && this.possible.acceptLateWrites(evidence)) {
       this.lateWriteCount += 1;
       this.site.tally.lateWrites += 1;
       this.noteExcuse(lateWrite);

@@ -8,14 +8,12 @@ import { drawProbe } from "./draws.js";
 import type { JournalEntry, ObjectProblem } from "./events.js";
 import type { ObjectRequest, Problem } from "./model.js";
 import { operationOf } from "./step.js";
-import type { TrackedObject } from "./tracked-object.js";
+import { isAnswered, type TrackedObject } from "./tracked-object.js";
 
 /** How long Minos waits for something that the system has not promised. */
 export const patienceMs = 3_000;
 /** Each try may go to the next node, so longer pauses could keep a call from reaching the leader within a short bound. */
 export const pausesMs = { first: 50, longest: 500 };
-
-export const isAnswered = ({ outcome }: JournalEntry): boolean => outcome === "ok" || outcome === "unreliable";
 
 export function problemOfSilence({ function: name, input, node, seen }: JournalEntry): Problem {
   return { kind: "unanswered operation", function: name, input, node, seen, expected: [] };

@@ -1,7 +1,7 @@
 // Puts the problems of objects into words. Those that depend on the recovery bound go to the judge of progress.
 import { systemViolation, type ProgressSubject, type Violation } from "../../checker/index.js";
 import type { TimeNs } from "../../history/index.js";
-import { describeDifference, shown } from "./difference.js";
+import { describeDifference, shown, shownCall } from "./difference.js";
 import { objectProblem, type ObjectProblem } from "./events.js";
 import type { ObjectModel } from "./model.js";
 
@@ -16,15 +16,17 @@ export const shapeOf = (problem: Pick<ObjectProblem, "model" | "function">): str
 
 /** What was seen, as a sentence without its capital letter and its full stop. */
 export function describeProblem(problem: ObjectProblem): string {
-  const { kind, object, node, input, seen, expected } = problem;
-  const call = input === null ? problem.function : `${problem.function} ${shown(input)}`;
+  const { kind, object, node, seen, expected, during } = problem;
+  const call = shownCall(problem);
   if (kind === "unanswered operation") {
     const asked = problem.is_of_one_node === true ? node : "any node";
     return `the object ${object} gave no answer to ${call} through ${asked} (the last error was ${shown(seen)})`;
   }
 
   const difference = describeDifference(seen, expected);
-  if (kind === "wrong answer") return `the object ${object} answered ${call} wrongly through ${node}: ${difference}`;
+  const when = during === undefined ? "" : `, while ${shownCall(during)} was under way`;
+  if (kind === "wrong answer")
+    return `the object ${object} answered ${call} wrongly through ${node}${when}: ${difference}`;
   return `the replica of ${object} on ${node} kept answering ${call} wrongly: ${difference}`;
 }
 

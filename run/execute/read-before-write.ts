@@ -27,8 +27,8 @@ import { listOption } from "./listed-load.js";
 /** With other functions, Minos does not know whether a read of a written key must succeed. A key may be deleted. */
 const registerFunctions = ["get", "put", "cas"];
 
-const isOfRegisters = ({ workload: { functions, asksRule } }: RunningWorkload): boolean =>
-  asksRule !== true && functions.includes("get") && functions.every((name) => registerFunctions.includes(name));
+const isOfRegisters = ({ workload: { functions, hasOwnFunctions } }: RunningWorkload): boolean =>
+  hasOwnFunctions !== true && functions.includes("get") && functions.every((name) => registerFunctions.includes(name));
 
 /** Makes the load read before it writes, if the test can have such a load. */
 export function readBeforeWrites({ test, recording }: RunContext): Observer | null {

@@ -4,7 +4,7 @@
 // names are close to known ones: a run would silently ignore a `cheker`, and would take the default for an
 // `initalValue`. Other unknown fields are allowed, because a system or a workload may keep its own state in them.
 import * as v from "valibot";
-import { plainCopyOf, type TimingDescription } from "../../cluster/index.js";
+import { plainCopyOf, timingOf, type TimingDescription } from "../../cluster/index.js";
 import type { DescriptionWithFaults } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
@@ -48,7 +48,6 @@ const timingSchemas = {
 const systemSchemas = {
   name: text,
   functions: list,
-  timing: object,
   launch: method,
   status: method,
   connect: method,
@@ -66,7 +65,7 @@ const systemSchemas = {
     "snapshotLines",
     "assertionPatterns",
   ),
-  ...optional(object, "ports", "membership", "unsupportedFaults", "services", "clientRule"),
+  ...optional(object, "timing", "ports", "membership", "unsupportedFaults", "services", "clientRule"),
   ...optional(method, "refuses", "groupOfKey", "setUp", "digest", "decisions", "clientsAt", "wrapDriver"),
   ...optional(method, "deterministic", "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
@@ -94,6 +93,7 @@ const workloadSchemas = {
     "dependsOnAnswers",
     "repeatsValues",
     "keepsToKeys",
+    "hasOwnFunctions",
     "asksRule",
     "awaitsEffects",
     "awaitsTicks",
@@ -124,7 +124,7 @@ export function assertFields(test: TestParts): void {
   if (fieldOf(system, "launch") !== undefined) {
     const hint = "see docs/system-module.md#the-required-fields";
     assertFits(system, systemSchemas, "test.system", hint);
-    assertFits(fieldOf(system, "timing"), timingSchemas, "test.system.timing", hint);
+    assertFits(timingOf(system as DescriptionWithFaults), timingSchemas, "test.system.timing", hint);
   }
 
   const workload = fieldOf(test, "workload");

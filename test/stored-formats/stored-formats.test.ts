@@ -109,13 +109,14 @@ test("each earlier kind of regression is read as one of today's, and needs as ma
     { name: "counted-seeds", kind: "repeats", known_bad: "M14", clean: { clusters: 3 } },
     { name: "longer-faults-by-default", kind: "repeats" },
     { name: "longer-faults-removed", kind: "repeats" },
+    { name: "program", kind: "program", measured: { failures: 6, trials: 6 } },
     { name: "slow-disk", kind: "schedule" },
     { name: "with-housekeeping", kind: "repeats" },
     { name: "without-kind", kind: "schedule", known_bad: "M13" },
   ]);
 });
 
-test.for(["cell"])("the stored design of a %s still gives the faults of its stored plan", (name) => {
+test.for(["cell", "program"])("the stored design of a %s still gives the faults of its stored plan", (name) => {
   const folder = join(regressions, name);
   const { kind, design } = readExperimentRegression({ name, folder });
   const { plan } = readRepro(folder);

@@ -43,6 +43,7 @@ export function ruleWorkload(functions: readonly string[], rule: DescribedRule):
     readsOf,
     overwrites: functions.filter((name) => !reads.includes(name)),
     signatures: new Map([...signatures, [settledFunction, settledSignature]]),
+    hasOwnFunctions: true,
     asksRule: true,
     keepsToKeys: false,
     hasOwnFinalReads: true,

@@ -1,7 +1,7 @@
 // The programs that shrinking tries. A try costs little beside the others of its wave, but each wave may cost a restart. So
 // there are many bold candidates, and not the one cautious step at a time of delta debugging.
 import type { Random } from "../../../common/index.js";
-import { faultsIn, isCall, isFault, nameOf, restartFamilies } from "./steps.js";
+import { faultsIn, hasOverlap, isCall, isFault, nameOf, restartFamilies } from "./steps.js";
 import type { Call, PlacedFault, Step, Suspect } from "./steps.js";
 
 /** The calls with the faults at their places: once without the calls that may have had no effect, and once with them. */
@@ -111,6 +111,14 @@ function afterFault({ during_fault: _isDuringFault, ...call }: Call): Call {
   return call;
 }
 
+export const withoutOverlaps = (steps: readonly Step[]): readonly Step[] =>
+  steps.map((step) => {
+    if (!isCall(step) || !hasOverlap(step)) return step;
+
+    const { overlapping_read: _read, ...call } = step;
+    return call;
+  });
+
 const isDuringFault = (step: Step): boolean => isCall(step) && step.during_fault === true;
 
 /**
@@ -154,6 +162,7 @@ export function compare(first: readonly Step[], second: readonly Step[]): number
     first.length - second.length ||
     faultsIn(first).length - faultsIn(second).length ||
     otherFaultCountOf(first) - otherFaultCountOf(second) ||
+    first.filter(hasOverlap).length - second.filter(hasOverlap).length ||
     first.filter(isDuringFault).length - second.filter(isDuringFault).length ||
     Number(names[0] > names[1]) - Number(names[0] < names[1])
   );

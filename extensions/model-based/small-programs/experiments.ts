@@ -17,13 +17,11 @@ import { noRequirements, readStoredHistory, runDirectoryAt, type Plan } from "..
 import { programShrunk } from "../events.js";
 import { checkerName } from "../violations.js";
 import { maxSmallLength, only } from "./candidates.js";
-import { faultsIn, isFault, kindName, programSchema, repeats, stepsSchema } from "./steps.js";
+import { faultsIn, isFault, kindName, programSchema, repeats, shrinking, stepsSchema } from "./steps.js";
 import type { SmallProgram, Task } from "./steps.js";
 import { suspectsOf, type Suspects } from "./suspects.js";
 import { siteOf } from "./words.js";
 
-/** Shrinking ends as soon as it is done, and at the latest after this time, or after so many faults of one family. */
-const shrinking = { timeLimitMs: 120_000, passes: 200 };
 /** The workload runs only to show when the system serves again. */
 const maxRatePerS = 50;
 /** The shortest load that a plan can have. */
@@ -44,7 +42,8 @@ function planOf(recorded: Plan, task: Task, trials: readonly unknown[], timeLimi
     ...plan,
     name: "shrink" in task ? "shrink-calls" : "program",
     rate_per_s: ratePerS === "max" ? maxRatePerS : Math.min(ratePerS, maxRatePerS),
-    time_limit_ms: trials.length === 0 && "repeat" in task ? minTimeLimitMs : timeLimitMs,
+    // Without a trial, nothing would end the load early, and the replays can go on after it.
+    time_limit_ms: trials.length === 0 ? minTimeLimitMs : timeLimitMs,
     nemesis: { name: trials.length === 0 ? "none" : "listed", type: "trials", options: {}, trials },
     requirements: noRequirements,
     experiments: { [kindName]: task },

@@ -15,8 +15,9 @@ import { checkerName, violationOf } from "../violations.js";
 import { FaultRequests } from "./fault-requests.js";
 import type { Outcome } from "./replay.js";
 import { Shrinker, withFixedInputs } from "./shrink.js";
-import { SideBySide, type ReplayAll } from "./side-by-side.js";
-import { kindName, nameOf, parseTask, repeats, type SmallProgram, type Suspect, type Task } from "./steps.js";
+import { SideBySide, type Faults, type ReplayAll } from "./side-by-side.js";
+import { kindName, nameOf, objectsPerRace, parseTask, repeats, shrinking } from "./steps.js";
+import type { SmallProgram, Suspect, Task } from "./steps.js";
 import { describeSteps, siteOf, titleOf } from "./words.js";
 
 /** An object may need longer for its recovery than the workload does. */
@@ -56,10 +57,11 @@ class ReplayObserver implements Observer {
   ) {
     for (const { model } of "shrink" in task ? task.shrink : task.repeat) this.#modelNamed(model);
 
-    this.#objects = new SideBySide(run, {
+    const faults: Faults = {
       inject: (family, whileOn) => this.#requests.inject(family, whileOn),
       calmPeriod: (isAfterFault) => this.#calmPeriod(isAfterFault),
-    });
+    };
+    this.#objects = new SideBySide(run, faults, objectsPerRace["shrink" in task ? "whileShrinking" : "inRepeat"]);
   }
 
   betweenTrials(context: CheckContext): Check {
@@ -129,7 +131,7 @@ class ReplayObserver implements Observer {
 
   async #shrinkAll(suspects: readonly Suspect[]): Promise<string | null> {
     const { test, recording } = this.run;
-    const hasTime = () => !this.#over.signal.aborted && recording.nowNs() / 1e6 < test.plan.time_limit_ms;
+    const hasTime = () => !this.#over.signal.aborted && recording.nowNs() / 1e6 < shrinking.timeLimitMs;
     const random = createRandom(test.plan.seed, "shrinking of programs");
 
     const open = new Map(

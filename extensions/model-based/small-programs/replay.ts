@@ -16,7 +16,7 @@ import { frozenJson, operationOf, resultsOfStep } from "../step.js";
 import { TrackedObject, type ObjectSite } from "../tracked-object.js";
 import { untilAnswered } from "../until-answered.js";
 import { describeProblem } from "../violations.js";
-import { isCall, isFault, type Call, type Step } from "./steps.js";
+import { isCall, isFault, type Call, type DrawnRequest, type Step } from "./steps.js";
 
 export interface Candidate {
   readonly steps: readonly Step[];
@@ -136,17 +136,29 @@ export class Replay implements Outcome {
       return;
     }
 
+    const { overlapping_read: wantedRead, ...write } = call;
+    const read = wantedRead === undefined ? null : this.#requestFor(wantedRead);
+    if (read !== null) this.#object.overlappingReads.set(request, read);
+
     await perform(request, call.node as NodeName);
-    const draw = this.#object.draws.get(request);
     const entry = this.#object.journal.at(-1);
+    const hasOverlapped = entry?.overlapping_reads?.every(({ outcome }) => outcome === "ok") === true;
+    if (wantedRead !== undefined && !hasOverlapped && !this.#object.isOver)
+      this.giveUp(`${wantedRead.function} got no answer that the model relies on during ${call.function}`);
+
     this.played.push({
       index,
-      step: { ...call, input: request.input, ...(draw !== undefined && { draw }) },
+      step: { ...write, ...this.#withDraw(request), ...(read !== null && { overlapping_read: this.#withDraw(read) }) },
       ...(entry?.outcome === "ok" && { answer: entry.seen }),
     });
   }
 
-  #requestFor({ function: name, input, draw }: Call): ObjectRequest | null {
+  #withDraw(request: ObjectRequest): DrawnRequest {
+    const draw = this.#object.draws.get(request);
+    return { ...request, ...(draw !== undefined && { draw }) };
+  }
+
+  #requestFor({ function: name, input, draw }: DrawnRequest): ObjectRequest | null {
     const request = { function: name, input: frozenJson(input) };
     const named = [name, operationOf(this.#object.site.model, request)] as const;
     if (draw === undefined) return request;

@@ -5,10 +5,11 @@ import { canonical, isSameJson } from "../../../history/index.js";
 import { kindsOfDifference } from "../difference.js";
 import type { ObjectModel } from "../model.js";
 import { compare, endsOf, firstTriesOf, maxSmallLength, only, partsOf, type IsRead } from "./candidates.js";
-import { rearrangementsOf, renumbered, withPlainRestarts } from "./candidates.js";
+import { rearrangementsOf, renumbered, withoutOverlaps, withPlainRestarts } from "./candidates.js";
 import type { Candidate, Outcome } from "./replay.js";
 import type { ReplayAll } from "./side-by-side.js";
-import { faultsIn, isCall, isFault, restartFamilies, type Step, type Suspect } from "./steps.js";
+import { faultsIn, hasOverlap, isCall, isFault, objectsPerRace, restartFamilies } from "./steps.js";
+import type { DrawnRequest, Step, Suspect } from "./steps.js";
 
 export interface ShrinkSite {
   readonly model: ObjectModel;
@@ -59,7 +60,12 @@ export class Shrinker {
   }
 
   async #shrinkFirstOf(programs: readonly (readonly Step[])[]): Promise<Outcome | null> {
-    let failures = await this.#firstFailuresAmong(programs.map((steps) => ({ steps, keeps: "inputs" })));
+    // A program without a race is cheaper and surer, but cannot show the wrong answer of an overlapping read.
+    const short = programs.filter(({ length }) => length <= maxSmallLength);
+    const tries = this.suspect.calls.slice(-1).some(hasOverlap)
+      ? programs
+      : [...programs.map(withoutOverlaps), ...short];
+    let failures = await this.#firstFailuresAmong(tries.map((steps) => ({ steps, keeps: "inputs" })));
     let best = failures[0]?.outcome;
     if (best === undefined) return null;
 
@@ -77,7 +83,7 @@ export class Shrinker {
         if (!isChecked) return null;
       }
 
-      const plainer = mayRestart ? [withPlainRestarts(steps)] : [];
+      const plainer = [withoutOverlaps(steps), ...(mayRestart ? [withPlainRestarts(steps)] : [])];
       const simpler = [merged, plainer, partsOf(steps, this.#isRead, this.site.random), rearrangementsOf(steps)]
         .flat()
         .filter((other) => faultsIn(other).length >= minFaults && compare(other, steps) < 0);
@@ -129,7 +135,12 @@ export class Shrinker {
   /** A wrong answer to another function, or of another sort, is probably another bug, to which shrinking must not drift. */
   #isSameFailure({ problem }: Outcome): boolean {
     const { calls, differences } = this.suspect;
-    if (problem === null || problem.function !== calls.at(-1)?.function) return false;
+    const last = calls.at(-1);
+    if (problem === null || ![last?.function, last?.overlapping_read?.function].includes(problem.function))
+      return false;
+
+    // Half of a write lacks something or has too much, depending on how far it has come.
+    if (problem.during !== undefined) return last?.overlapping_read !== undefined;
     return kindsOfDifference(problem.seen, problem.expected).some((kind) => differences.includes(kind));
   }
 }
@@ -146,11 +157,12 @@ function waveOf(candidates: readonly Candidate[]): readonly Candidate[] {
   for (const candidate of candidates) {
     const faults = faultsIn(candidate.steps);
     const maxCount = faults.length === 0 ? waveLimits.withoutFaults : waveLimits.withFaults;
-    if (wave.length >= maxCount || (wave.length > 0 && stepCount + candidate.steps.length > waveLimits.steps)) break;
+    const cost = candidate.steps.length * (candidate.steps.some(hasOverlap) ? objectsPerRace.whileShrinking : 1);
+    if (wave.length >= maxCount || (wave.length > 0 && stepCount + cost > waveLimits.steps)) break;
     if (faults.some((fault, index) => fault !== (faultsOfWave[index] ?? fault))) continue;
 
     wave.push(candidate);
-    stepCount += candidate.steps.length;
+    stepCount += cost;
     if (faults.length > faultsOfWave.length) faultsOfWave = faults;
   }
   return wave;
@@ -176,9 +188,15 @@ function commonPartsOf([best, ...others]: readonly Failure[]): readonly (readonl
 export function withFixedInputs(outcome: Outcome, copy: Outcome | undefined): readonly Step[] {
   return stepsIn(outcome).map((step, index) => {
     const other = copy?.played[index]?.step;
-    if (!isCall(step) || (other !== undefined && isCall(other) && !isSameJson(other.input, step.input))) return step;
+    if (!isCall(step)) return step;
 
-    const { draw: _draw, ...call } = step;
-    return call;
+    const copied = other !== undefined && isCall(other) ? other : undefined;
+    const read = step.overlapping_read && withFixedInput(step.overlapping_read, copied?.overlapping_read);
+    return { ...withFixedInput(step, copied), ...(read && { overlapping_read: read }) };
   });
+}
+
+function withFixedInput<Request extends DrawnRequest>(request: Request, copy: DrawnRequest | undefined) {
+  const { draw: _draw, ...fixed } = request;
+  return copy === undefined || isSameJson(copy.input, request.input) ? fixed : request;
 }

@@ -4,7 +4,6 @@
 //   object 1   put put remove │         │ list
 //   object 2   put            │ restart │ remove list
 //   object 3   put remove     │         │ put          │ restart │ list
-import type { ClientRequest, NodeName } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import type { RunContext } from "../../../run/index.js";
@@ -14,7 +13,7 @@ import { FaultsSeen } from "../faults-seen.js";
 import type { ObjectModel } from "../model.js";
 import { ModelTally } from "../tally.js";
 import { Replay, type Candidate, type Outcome } from "./replay.js";
-import { isRestart } from "./steps.js";
+import { hasOverlap, isRestart } from "./steps.js";
 
 /** So many objects get their calls at a time. A client may be a process, so the others share these clients. */
 const writerCount = 8;
@@ -37,6 +36,13 @@ export type ReplayAll = (
 /** A replay of up to this many times the length of a wanted one goes on, because it may show which further steps are needless. */
 const maxLengthFactor = 1.5;
 
+/** The outcome of a candidate that has played on several objects. */
+const worstOf = (outcomes: readonly Outcome[], isWanted?: (outcome: Outcome) => boolean): Outcome | undefined =>
+  outcomes.find((outcome) => isWanted?.(outcome)) ??
+  outcomes.find(({ problem }) => problem !== null) ??
+  outcomes.find(({ whyUnjudged }) => whyUnjudged !== null) ??
+  outcomes[0];
+
 export class SideBySide {
   readonly #faultsSeen = new FaultsSeen();
   #replays: readonly Replay[] = [];
@@ -45,6 +51,7 @@ export class SideBySide {
   constructor(
     private readonly run: RunContext,
     private readonly faults: Faults,
+    private readonly objectsPerRace: number,
   ) {}
 
   see(event: HistoryEvent): void {
@@ -52,6 +59,20 @@ export class SideBySide {
   }
 
   async replayAll(model: ObjectModel, ...[candidates, isWanted]: Parameters<ReplayAll>): Promise<readonly Outcome[]> {
+    const owners = candidates.flatMap(({ steps }, index) =>
+      Array.from({ length: steps.some(hasOverlap) ? this.objectsPerRace : 1 }, () => index),
+    );
+    const outcomes = await this.#replayEach(
+      model,
+      owners.flatMap((owner) => candidates[owner] ?? []),
+      isWanted,
+    );
+
+    const byOwner = Map.groupBy(outcomes, (_, index) => owners[index]);
+    return [...byOwner.values()].flatMap((ofCandidate) => worstOf(ofCandidate, isWanted) ?? []);
+  }
+
+  async #replayEach(model: ObjectModel, ...[candidates, isWanted]: Parameters<ReplayAll>): Promise<readonly Outcome[]> {
     const writers = Array.from({ length: writerCount }, () => new WriterClients(model, this.run));
     const replays = candidates.map((candidate, index) =>
       this.#replayOf(model, candidate, writers[index % writerCount] as WriterClients),
@@ -111,7 +132,7 @@ export class SideBySide {
       random: createRandom(test.plan.seed, key),
       faultsSeen: this.#faultsSeen,
       nowNs: () => recording.nowNs(),
-      invoke: (node: NodeName, request: ClientRequest) => clients.invoke(node, request),
+      invoke: clients.invoke,
     });
   }
 }

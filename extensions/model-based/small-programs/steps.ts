@@ -11,10 +11,15 @@ import type { ObjectRequest } from "../model.js";
 /** The name of the kind of experiment, and so of the kind of regression. */
 export const kindName = "program";
 
-export interface Call extends ObjectRequest {
-  readonly node: string;
+export interface DrawnRequest extends ObjectRequest {
   /** Present if the input is drawn again for each object. Otherwise it is sent as it stands. */
   readonly draw?: Draw;
+}
+
+export interface Call extends DrawnRequest {
+  readonly node: string;
+  /** The read that a second client repeats while this write is under way. */
+  readonly overlapping_read?: DrawnRequest;
   /** Set if the call is sent while the fault before it is still on. */
   readonly during_fault?: true;
 }
@@ -30,9 +35,14 @@ export const isFault = (step: Step): step is FaultStep => "fault" in step;
 export const isCall = (step: Step): step is Call => !isFault(step);
 export const nameOf = (step: Step): string => (isFault(step) ? step.fault : step.function);
 export const faultsIn = (steps: readonly Step[]): readonly string[] => steps.filter(isFault).map(nameOf);
+export const hasOverlap = (step: Step): boolean => isCall(step) && step.overlapping_read !== undefined;
 
 /** The plain restarts of all nodes: the family of the trial for each kind of fault. */
-export const restartFamilies = { kill: "restart-by-kill", terminate: "orderly-restart" } as const;
+export const restartFamilies = {
+  kill: "restart-by-kill",
+  terminate: "orderly-restart",
+  "power-cut": "restart-by-power-cut",
+} as const;
 export const isRestart = (family: string): boolean => Object.values<string>(restartFamilies).includes(family);
 
 /** The design of an experiment (checker/common/experiment.ts). */
@@ -66,13 +76,18 @@ export type Task = { readonly shrink: readonly Suspect[] } | { readonly repeat: 
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
-const callSchema = v.strictObject({
+const requestEntries = {
   function: v.string(),
   input: v.custom<JsonValue>((input) => input !== undefined),
-  node: v.string(),
   draw: v.exactOptional(
     v.strictObject({ random: v.pipe(v.array(count), v.length(4)), unique: count, audit_index: v.exactOptional(count) }),
   ),
+};
+
+const callSchema = v.strictObject({
+  ...requestEntries,
+  node: v.string(),
+  overlapping_read: v.exactOptional(v.strictObject(requestEntries)),
   during_fault: v.exactOptional(v.literal(true)),
 });
 
@@ -113,5 +128,14 @@ export function parseTask(value: JsonValue): Task {
     : parseContent(v.strictObject({ repeat: v.pipe(v.array(programSchema), v.nonEmpty()) }), value, place);
 }
 
+/** Shrinking ends as soon as it is done, and at the latest after this time, or after so many faults of one family. */
+export const shrinking = { timeLimitMs: 120_000, passes: 200 };
+
 /** A small program is repeated in so many passes, each of which has its faults anew, and so many fresh objects. */
 export const repeats = { passes: 3, objects: 2 };
+
+/**
+ * A read meets the middle of a write only by luck. So a replay with an overlap plays on this many fresh objects, and fails if any
+ * of them does. Shrinking takes fewer, and so keeps only a program that a repeat can hardly miss.
+ */
+export const objectsPerRace = { whileShrinking: 16, inRepeat: 64 };

@@ -4,8 +4,8 @@ import { firstOfEach } from "../../../checker/index.js";
 import type { HistoryEvent, TimeNs } from "../../../history/index.js";
 import { checkStep, conflictsAmong, survivesRestart, type Trial } from "../../../nemesis/index.js";
 import { kindsOfDifference } from "../difference.js";
-import { objectProblem, type JournalEntry, type ObjectProblem } from "../events.js";
-import { restartFamilies, type Call, type PlacedFault, type Suspect } from "./steps.js";
+import { objectProblem, type JournalEntry, type ObjectProblem, type SentCall } from "../events.js";
+import { restartFamilies, type Call, type DrawnRequest, type PlacedFault, type Suspect } from "./steps.js";
 
 /** Each suspect takes its time, and so does each fault of a replay. So only the first suspects are tried, with their latest faults. */
 const limits = { suspects: 3, restarts: 8, faultsOfRun: 3 };
@@ -26,8 +26,8 @@ export function suspectsOf(find: Find, events: readonly HistoryEvent[]): Suspect
   if (ofFind === undefined) return null;
 
   // One frequent bug must not hide the others, but its own wrong answers mostly look alike.
-  const lookOf = ({ model, function: name, seen, expected }: ObjectProblem): string =>
-    [model, name, ...kindsOfDifference(seen, expected)].join();
+  const lookOf = ({ model, function: name, seen, expected, during }: ObjectProblem): string =>
+    [model, name, ...(during === undefined ? kindsOfDifference(seen, expected) : ["during", during.function])].join();
   const chosen = firstOfEach([ofFind, ...problems], ({ detail }) => lookOf(detail));
 
   const exitsNs = events.flatMap((event) => (event.type === "node" && event.what === "exited" ? event.time : []));
@@ -40,7 +40,7 @@ export function suspectsOf(find: Find, events: readonly HistoryEvent[]): Suspect
 
     return {
       model: problem.model,
-      calls: entries.map(callOf),
+      calls: callsOf(entries),
       unanswered: entries.flatMap(({ outcome }, index) => (outcome === "ok" ? [] : index)),
       differences: kindsOfDifference(problem.seen, problem.expected),
       explanations: explanations.filter(({ length }) => length > 0).map((faults) => faults.map(({ placed }) => placed)),
@@ -60,12 +60,21 @@ function entriesToReplay(journal: readonly JournalEntry[]): readonly JournalEntr
   return firstOfEach(effective.toReversed(), ({ draw }) => `${draw?.unique} ${draw?.audit_index}`).toReversed();
 }
 
-const callOf = ({ function: name, input, node, draw }: JournalEntry): Call => ({
+const requestOf = ({ function: name, input, draw }: SentCall): DrawnRequest => ({
   function: name,
   input,
-  node,
   ...(draw !== undefined && { draw }),
 });
+
+/** Overlaps make a replay costly, so only the latest write that had one keeps it. */
+function callsOf(entries: readonly JournalEntry[]): readonly Call[] {
+  const overlapped = entries.findLast((entry) => entry.overlapping_reads !== undefined);
+
+  return entries.map((entry) => {
+    const read = entry === overlapped ? entry.overlapping_reads?.[0] : undefined;
+    return { ...requestOf(entry), node: entry.node, ...(read !== undefined && { overlapping_read: requestOf(read) }) };
+  });
+}
 
 interface FaultAmongCalls {
   readonly trial: Trial;
@@ -88,8 +97,17 @@ function restartsAmong(
   { limits: cluster, injected }: Find,
   exitsNs: readonly TimeNs[],
 ): readonly (readonly FaultAmongCalls[])[] {
+  if (exitsNs.length === 0) return [];
+
   const hasOrderlyStop = injected.some(({ fault }) => cluster.kinds.get(fault.kind)?.sendsStopSignal?.(fault) === true);
-  const kinds = hasOrderlyStop ? (["kill", "terminate"] as const) : (["kill"] as const);
+  const hasPowerCut = injected.some(({ fault }) =>
+    cluster.kinds.get(fault.kind)?.countsAs?.(fault).includes("power-cut"),
+  );
+  const kinds = [
+    "kill" as const,
+    ...(hasOrderlyStop ? ["terminate" as const] : []),
+    ...(hasPowerCut ? ["power-cut" as const] : []),
+  ];
 
   return kinds.map((kind) => {
     const nodes = cluster.groups.flatMap(({ members }) => members);

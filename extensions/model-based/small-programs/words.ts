@@ -1,9 +1,9 @@
 // Words a small program as steps that somebody could follow without Minos.
 import { describeFault, stepsOf, type FaultKinds } from "../../../nemesis/index.js";
-import { describeDifference, shown } from "../difference.js";
+import { describeDifference, shown, shownCall } from "../difference.js";
 import type { Problem } from "../model.js";
 import type { Played } from "./replay.js";
-import { isFault, isRestart, nameOf, restartFamilies, type Call, type SmallProgram, type Step } from "./steps.js";
+import { isFault, nameOf, restartFamilies, type Call, type SmallProgram, type Step } from "./steps.js";
 
 /** A reader needs the whole input in order to make the call. */
 const maxInputLength = 600;
@@ -14,8 +14,13 @@ const maxInputLength = 600;
  */
 export function siteOf({ model, steps, trials }: SmallProgram): string {
   const briefly = (step: Step): string => {
-    if (!isFault(step)) return step.function;
-    if (isRestart(step.fault)) return step.fault === restartFamilies.kill ? "a restart" : "an orderly restart";
+    if (!isFault(step))
+      return step.overlapping_read === undefined
+        ? step.function
+        : `${step.overlapping_read.function} during ${step.function}`;
+    if (step.fault === restartFamilies.kill) return "a restart";
+    if (step.fault === restartFamilies.terminate) return "an orderly restart";
+    if (step.fault === restartFamilies["power-cut"]) return "a power cut";
 
     const faults = trials.filter(({ family }) => family === step.fault).flatMap(stepsOf);
     return `the fault ${faults.map(({ kind }) => kind).join(" with ")}`;
@@ -40,9 +45,11 @@ export function describeSteps(
   { seen, expected }: Problem,
   { kinds, namesNodes }: Wording,
 ): readonly string[] {
-  const describeCall = ({ function: name, input, node, during_fault: isDuringFault }: Call): string => {
-    const call = input === null ? name : `${name} ${shown(input, maxInputLength)}`;
-    return `${isDuringFault ? "Meanwhile, a" : "A"} client calls ${call}${namesNodes ? ` through ${node}` : ""}`;
+  const describeCall = (call: Call): string => {
+    const { node, during_fault: isDuringFault, overlapping_read: read } = call;
+    const through = namesNodes ? ` through ${node}` : "";
+    const overlap = read === undefined ? "" : ` while another keeps calling ${shownCall(read, maxInputLength)}`;
+    return `${isDuringFault ? "Meanwhile, a" : "A"} client calls ${shownCall(call, maxInputLength)}${through}${overlap}`;
   };
 
   function describeFaults(family: string): string {
@@ -50,6 +57,7 @@ export function describeSteps(
     const start = `and starts ${namesNodes ? "them" : "it"} again`;
     if (family === restartFamilies.kill) return `Minos kills ${nodes} with SIGKILL, ${start}.`;
     if (family === restartFamilies.terminate) return `Minos shuts ${nodes} down in an orderly way, ${start}.`;
+    if (family === restartFamilies["power-cut"]) return `Minos cuts the power of ${nodes}, ${start}.`;
 
     const faults = trials.filter((trial) => trial.family === family).flatMap(stepsOf);
     const titles = faults.map((fault) => {

@@ -54,6 +54,8 @@ export interface Flaws {
     log: StoredLog,
     node: { restarts: number; isInFault: boolean },
   ): ClientAnswer | undefined;
+  /** Is called a moment after the node has worked out an answer, so that a call of another client can come in between. */
+  afterAnswer?(request: ClientRequest): unknown;
   onRestart?(log: StoredLog): void;
   /** Set if no fault takes effect. */
   readonly missesFaults?: true;
@@ -101,6 +103,7 @@ export async function runOnLogs({ flaws = {}, task, trials = [], seed = 1, model
     logs.set(request.key, log);
     const answer = flaws.onCall?.(request, log, node) ?? { outcome: "ok", output: answerOf(request, log) };
     log.calls.push(request.function);
+    if (flaws.afterAnswer !== undefined) await delay(1, signal).then(() => flaws.afterAnswer?.(request));
     return answer;
   }
 

@@ -1,13 +1,12 @@
-// Logs of numbered messages in SQLite, and registers for the workload. Each request and each answer is one line of JSON.
+// Logs of numbered messages in SQLite, and registers for the workload.
 // Arguments: FOLDER HOST:PORT… The variable BUGS names the planted bugs, with commas between them:
 //
 //   stale-newest    a trim leaves the cache of the newest messages as it is
 //   reused-number   after a start, the next number follows the newest message that is left
 //   undone-trim     only the first trim since a compaction reaches the disk
-import { createServer } from "node:net";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
+import { serve } from "../json-lines.mjs";
 
 const [folder, ...addresses] = process.argv.slice(2);
 const bugs = new Set(process.env.BUGS?.split(","));
@@ -89,12 +88,4 @@ function perform({ function: name, key, input }) {
   return output;
 }
 
-for (const address of addresses) {
-  const [host, port] = address.split(":");
-  createServer({ noDelay: true }, (socket) => {
-    socket.on("error", () => undefined);
-    createInterface({ input: socket })
-      .on("error", () => undefined)
-      .on("line", (line) => socket.write(`${JSON.stringify(perform(JSON.parse(line)) ?? null)}\n`));
-  }).listen(Number(port), host);
-}
+serve(addresses, perform);

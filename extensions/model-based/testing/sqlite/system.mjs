@@ -1,9 +1,7 @@
 // Describes server.mjs to Minos, with the model of one log. The variable BUGS chooses the planted bugs.
-import { once } from "node:events";
-import { connect } from "node:net";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { libraryClient, withObjectModels } from "minos-suite";
+import { withObjectModels } from "minos-suite";
+import { serverOf } from "../json-lines-client.mjs";
 
 const topics = ["a", "b", "c"];
 const maxMessages = 30;
@@ -45,21 +43,6 @@ const log = {
   },
 };
 
-async function open({ host, port }) {
-  const socket = connect({ host, port, noDelay: true }).on("error", () => undefined);
-  await once(socket, "connect");
-  const reader = createInterface({ input: socket }).on("error", () => undefined);
-  const lines = reader[Symbol.asyncIterator]();
-
-  async function perform({ function: name, key, input }) {
-    socket.write(`${JSON.stringify({ function: name, key, input })}\n`);
-    const { value: line } = await lines.next();
-    if (line === undefined) throw new Error("the connection has ended");
-    return JSON.parse(line);
-  }
-  return { perform, close: () => socket.destroy() };
-}
-
 const system = {
   name: "logs",
   version: "1.0",
@@ -69,25 +52,7 @@ const system = {
   timing: { electionTimeoutMs: 300, bootTimeoutMs: 15_000, loadAfterReturnMs: 500 },
   defaults: { nodes: 1, workload: "read-write", rate_per_s: 100, concurrency: 4, operation_timeout_ms: 2_000 },
   refuses: (nodes) => (nodes === 1 ? null : "it has one node"),
-
-  launch: ({ listen, dataDirectory }) => ({
-    program: { kind: "executable", path: process.execPath },
-    args: [
-      join(import.meta.dirname, "server.mjs"),
-      dataDirectory,
-      ...[listen.client, listen.admin].map(({ host, port }) => `${host}:${port}`),
-    ],
-    environment: { BUGS: process.env.BUGS ?? "" },
-  }),
-
-  async status(admin, signal) {
-    const { perform, close } = await open(admin);
-    signal.addEventListener("abort", close, { once: true });
-    await perform({ function: "ping" }).finally(close);
-    return { ready: true };
-  },
-
-  connect: async (address) => libraryClient({ errors: [], open: () => open(address) }),
+  ...serverOf(join(import.meta.dirname, "server.mjs")),
 };
 
 export default withObjectModels(system, [log]);

@@ -1,0 +1,16 @@
+// The protocol of the stores in this folder: each request and each answer is one line of JSON.
+import { createServer } from "node:net";
+import { createInterface } from "node:readline";
+
+/** Listens at each HOST:PORT. An error of `perform` ends the process. */
+export function serve(addresses, perform) {
+  for (const address of addresses) {
+    const [host, port] = address.split(":");
+    createServer({ noDelay: true }, (socket) => {
+      socket.on("error", () => undefined);
+      createInterface({ input: socket })
+        .on("error", () => undefined)
+        .on("line", async (line) => socket.write(`${JSON.stringify((await perform(JSON.parse(line))) ?? null)}\n`));
+    }).listen(Number(port), host);
+  }
+}
