@@ -231,7 +231,20 @@ export interface TeardownReport {
   readonly leftBehind: readonly string[];
 }
 
-/** A problem of the machine: no engine, a taken port, a full disk. The run is unknown: exit code 2. */
+/**
+ * A problem of the machine: no engine, a taken port, a full disk. The run is unknown: exit code 2.
+ *
+ * @example
+ * ```ts
+ * import { ClusterError, docker, run, store, workloads } from "minos-suite";
+ *
+ * try {
+ *   await run({ system: await store(), on: docker(), workload: workloads.register });
+ * } catch (error) {
+ *   if (error instanceof ClusterError) console.error(error.message, error.hint);
+ * }
+ * ```
+ */
 export class ClusterError extends Error {
   constructor(
     message: string,

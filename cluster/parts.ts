@@ -136,7 +136,7 @@ export interface Disks {
 
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. A real node then sees a new boot of its machine. */
-  cut(node: NodeName, options: PowerCut): Promise<CutResult>;
+  cut(node: NodeName, options?: Partial<PowerCut>): Promise<CutResult>;
   /** What the node did with its files around each cut so far. A node has one record for each of its file systems. */
   cuts?(node: NodeName): Promise<readonly PowerCutRecord[]>;
   /** The state that has outlasted a cut although a reboot resets it, and that a node may have read. Never rejects. */

@@ -2,8 +2,19 @@
 import { plainMessageOf } from "./message-of.js";
 
 /**
- * A mistake on the command line or in a plan. The command prints the message and the `hint`, and exits with the code
- * 254.
+ * A mistake on the command line, in a plan or in a test. The command prints the message and the `hint`, and exits with the
+ * code 254.
+ *
+ * @example
+ * ```ts
+ * import { local, prepare, store, UsageError, workloads } from "minos-suite";
+ *
+ * try {
+ *   await prepare({ system: await store(), on: local(), workload: workloads.register, nodes: 0 });
+ * } catch (error) {
+ *   if (error instanceof UsageError) console.error(error.message, error.hint);
+ * }
+ * ```
  */
 export class UsageError extends Error {
   constructor(

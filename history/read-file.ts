@@ -22,7 +22,21 @@ export const maxBytesOf = {
   line: 32 * mebibyte,
 } as const;
 
-/** An input exceeds its limit. The message does not name the file. */
+/**
+ * An input exceeds its limit. The message does not name the file.
+ *
+ * @example
+ * ```ts
+ * import { readFileSync } from "node:fs";
+ * import { InputTooLarge, readHistory } from "minos-checker";
+ *
+ * try {
+ *   readHistory(readFileSync("history.edn", "utf8"));
+ * } catch (error) {
+ *   if (error instanceof InputTooLarge) console.error(error.message);
+ * }
+ * ```
+ */
 export class InputTooLarge extends Error {
   constructor(maxBytes: number, subject = "it", advice = "check that this is the right input") {
     const size = maxBytes < mebibyte ? `${maxBytes} bytes` : `${Math.floor(maxBytes / mebibyte)} MiB`;

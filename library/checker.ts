@@ -13,4 +13,4 @@ export type {
   RecordedOperation,
 } from "../checker/index.js";
 export { defineModel, replay, type AnyModel, type ModelDefinition, type OperationOf } from "../checker/index.js";
-export { MalformedHistory } from "../history/index.js";
+export { InputTooLarge, MalformedHistory } from "../history/index.js";

@@ -4,9 +4,18 @@ export { defineCampaign } from "../campaign/index.js";
 export { prepare, run, type Load, type Run, type RunOptions, type Test } from "../run/index.js";
 export { all, defineModel, linearizable } from "../checker/index.js";
 export type { Checker, Recorded, Result, Verdict } from "../checker/index.js";
-export { libraryClient } from "../cluster/index.js";
+export { UsageError } from "../common/index.js";
+export type { WrittenPlan } from "../plan/index.js";
+export type { Plan } from "../run/index.js";
+export { ClusterError, libraryClient } from "../cluster/index.js";
 export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus } from "../cluster/index.js";
-export type { ShortStatus } from "../cluster/index.js";
+export type {
+  CapabilityName,
+  ClientReply,
+  DeterministicSystem,
+  ShortStatus,
+  SystemDescription,
+} from "../cluster/index.js";
 export type { DescriptionWithFaults as System } from "../nemesis/index.js";
 export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from "../cluster/index.js";
 export type { AdminActionSite, AdminAction, MissingEffect, UpgradeStep } from "../cluster/index.js";

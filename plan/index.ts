@@ -56,6 +56,7 @@ export { describeAssumed } from "./recorded/assumed.js";
 export { checkCommand, whyConvergenceIsUnused, type Asked } from "./recorded/check-command.js";
 export type { NamedSystem, PlanExtension } from "./extension.js";
 export * from "./recorded/file-formats.js";
+export type { ExactPlan, WrittenPlan } from "./written-plan.js";
 
 // Only extensions use the following, outside of this folder.
 export type { Advice } from "./recorded/choose-model.js";

@@ -34,8 +34,11 @@ import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-fo
 
 /** What `run` resolves to. */
 export interface Run {
-  /** Test `verdict.isValid`. `valid` is true, false or "unknown", and `summary` says why (docs/verdict.md). */
-  readonly verdict: WithIsValid<Verdict>;
+  /**
+   * Test `verdict.isValid`. `valid` is true, false or "unknown", and `summary` says why (docs/verdict.md). It also has the
+   * `story` and the `report`.
+   */
+  readonly verdict: WithIsValid<Verdict> & Pick<Run, "story" | "report">;
   /** The counts, the conclusions and the commands that the report and the terminal show. */
   readonly summary: ReportSummary;
   /** A few plain sentences that tell how the first violation came about, as the report does. Empty if there is none. */
@@ -183,8 +186,10 @@ async function executeAndJudge(input: RunInput, where: RunProcess): Promise<Run>
   }
 
   const { bootMs, teardownMs, leftBehind, frozen } = record;
+  // These fields are not enumerable, so that the verdict's JSON stays that of the stored one.
+  const ofRun = { story: { value: story }, report: { value: directory.reportFile } };
   return {
-    verdict: withIsValid(verdict),
+    verdict: Object.defineProperties(withIsValid(verdict), ofRun) as Run["verdict"],
     summary,
     story,
     storyParts,

@@ -1,7 +1,7 @@
 // The text of docs/api.md, from the docstrings of what the package exports.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { parseSync, type Comment, type Declaration, type Program, type Span } from "oxc-parser";
+import { parseSync, type Comment, type Declaration, type ParamPattern, type Program, type Span } from "oxc-parser";
 import { getOrCreate } from "../checker/index.js";
 import { table } from "./table.js";
 
@@ -42,8 +42,23 @@ function findExport(path: string, name: string): Declared | undefined {
     if (local !== undefined && from !== null) return findExport(behind(from.value), textOf(source, local));
   }
   return source.program.body.flatMap((one) =>
-    one.type === "ExportAllDeclaration" ? (findExport(behind(one.source.value), name) ?? []) : [],
+    one.type === "ExportAllDeclaration" && one.exported === null
+      ? (findExport(behind(one.source.value), name) ?? [])
+      : [],
   )[0];
+}
+
+/** Whether the file exports a value, a type or a namespace under this name. */
+export function isExportedBy(path: string, name: string): boolean {
+  const source = sourceOf(path);
+  const isListed = source.program.body.some((statement) => {
+    if (statement.type === "ExportNamedDeclaration")
+      return statement.specifiers.some(({ exported }) => textOf(source, exported) === name);
+    return (
+      statement.type === "ExportAllDeclaration" && statement.exported && textOf(source, statement.exported) === name
+    );
+  });
+  return isListed || findExport(path, name) !== undefined;
 }
 
 function declarationOf(entry: string, name: string): Declared {
@@ -83,13 +98,17 @@ const toCell = (docstring: string): string => toMarkdown(docstring).replaceAll(/
 function callOf({ node }: Declared, name: string): string {
   const value = node.type === "VariableDeclaration" ? node.declarations[0]?.init : node;
   if (value === null || value === undefined || !("params" in value)) return name;
-  const parameters = value.params.map((one) => {
+  return `${name}(${parametersOf(value.params)})`;
+}
+
+function parametersOf(params: readonly ParamPattern[]): string {
+  const parameters = params.map((one) => {
     const target = one.type === "RestElement" ? one.argument : one.type === "AssignmentPattern" ? one.left : one;
     const parameter = target.type === "Identifier" ? target.name : "options";
     if (one.type === "RestElement") return `...${parameter}`;
     return one.type === "AssignmentPattern" || ("optional" in one && one.optional) ? `${parameter}?` : parameter;
   });
-  return `${name}(${parameters.join(", ")})`;
+  return parameters.join(", ");
 }
 
 function valuesIn(entry: string): readonly string[] {
@@ -116,12 +135,18 @@ function valueSections(entry: string): string {
 
 function fieldSection(entry: string, name: string): string {
   const { source, statement, node } = declarationOf(entry, name);
-  if (node.type !== "TSInterfaceDeclaration" || node.extends.length > 0)
-    throw new Error(`${source.path}: ${name} must be an interface that extends none`);
+  const isPlainInterface = node.type === "TSInterfaceDeclaration" && node.extends.length === 0;
+  if (!isPlainInterface && node.type !== "ClassDeclaration")
+    throw new Error(`${source.path}: ${name} must be a class, or an interface that extends none`);
+
   const rows = node.body.body.flatMap((member) => {
-    if (!("key" in member)) return [];
-    const field = textOf(source, member.key);
-    return [[`\`${field}${member.optional ? "?" : ""}\``, toCell(rawDocstringOf(source, member, `${name}.${field}`))]];
+    if (!("key" in member) || member.key.type !== "Identifier" || member.key.name === "constructor") return [];
+    const field = member.key.name;
+    const parameters =
+      member.type === "MethodDefinition" ? member.value.params : "params" in member ? member.params : null;
+    const shown =
+      parameters === null ? `${field}${member.optional ? "?" : ""}` : `${field}(${parametersOf(parameters)})`;
+    return [[`\`${shown}\``, toCell(rawDocstringOf(source, member, `${name}.${field}`))]];
   });
   return `### ${name}\n\n${toMarkdown(rawDocstringOf(source, statement, name))}\n\n${table(["field", "meaning"], rows)}`;
 }
@@ -129,6 +154,7 @@ function fieldSection(entry: string, name: string): string {
 export function apiDocument(): string {
   const main = "library/index.ts";
   const checker = "library/checker.ts";
+  const vitest = "library/vitest/index.ts";
   return `# The library
 
 This page lists all that the package exports, each function with an example. If you are new to the library, begin with
@@ -167,9 +193,11 @@ ${fieldSection(checker, "CheckOptions")}
 
 ## minos-suite/vitest
 
-Importing this entry also adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
+Importing this entry also adds the matchers [\`toBeValid\`, \`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
 
-${valueSections("library/vitest/index.ts")}
+${valueSections(vitest)}
+
+${["ClusterTestOptions", "ClusterFixture", "TestClient"].map((name) => fieldSection(vitest, name)).join("\n\n")}
 
 This page is made from docstrings by \`tools/generated-docs.ts\`.
 `;

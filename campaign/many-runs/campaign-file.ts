@@ -16,7 +16,9 @@ import {
   settingOfMutant,
   withBug,
   sourceOf,
+  type ExactPlan,
   type PlanRequest,
+  type WrittenPlan,
 } from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
 
@@ -31,7 +33,9 @@ const notList = <S extends v.GenericSchema>(schema: S) =>
 const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(entries));
 /** An optional field with one string, or a list of strings. */
 const texts = v.optional(oneOrMore(v.string("expected a string")));
-const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expected fields of a plan")));
+/** The reader of plans checks each field later. */
+const anyFields: v.GenericSchema<WrittenPlan> = v.record(v.string(), v.any(), "expected fields of a plan");
+const planFields = v.optional(notList(anyFields));
 
 /** One matrix. Every combination of its values is a run. A field that it leaves out comes from the plan. */
 const matrixFile = object({
@@ -119,7 +123,9 @@ export interface Campaign {
  * });
  * ```
  */
-export const defineCampaign = (file: CampaignFile): CampaignFile => file;
+export const defineCampaign = <Plan = WrittenPlan>(
+  file: CampaignFile & { readonly plan?: ExactPlan<Plan> },
+): CampaignFile => file;
 
 const moduleEndings = /\.m?[jt]s$/;
 

@@ -331,7 +331,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   };
 
   readonly power: Power = {
-    cut: (node, cut) => this.#inTurn(node, () => this.#cutPower(node, cut)),
+    cut: (node, cut) => this.#inTurn(node, () => this.#cutPower(node, { hangMs: 0, flush: false, ...cut })),
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
     traceWrites: async (node) => this.loopDisks.get(node)?.traceWrites() ?? [],
     notReset: async () => (await Promise.all([...this.machines.values()].map((machine) => machine.notReset()))).flat(),

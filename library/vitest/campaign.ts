@@ -13,14 +13,16 @@ import {
   type PlanFields,
   type RunSummary,
 } from "../../campaign/index.js";
-import { commandOnFile, readPlanFields } from "../../plan/index.js";
+import { commandOnFile, readPlanFields, type ExactPlan, type WrittenPlan } from "../../plan/index.js";
 import { asTyped, exitCodes } from "../../run/index.js";
 import { parseDuration } from "../../common/index.js";
 import { scratchFolder } from "../../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";
 
 /** The fields of a campaign file (`docs/hunt.md#campaigns`) that vitest does not control itself. */
-export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
+export interface CampaignTests<Plan = WrittenPlan> extends Pick<CampaignFile, "matrix" | "exclude"> {
+  /** The fields that all runs share (docs/plans.md). */
+  readonly plan?: ExactPlan<Plan>;
   /** Where the runs are kept. Default: `results`, where the tests are run. */
   readonly results?: string;
   /** The time-out of one run. Default: its time limit plus two minutes. */
@@ -46,7 +48,10 @@ const defaultLimitMs = 60_000;
  * });
  * ```
  */
-export function campaign(title: string, { results = "results", timeoutMs, ...file }: CampaignTests): void {
+export function campaign<Plan = WrittenPlan>(
+  title: string,
+  { results = "results", timeoutMs, ...file }: CampaignTests<Plan>,
+): void {
   const { cells, plans } = campaignOf(file);
   describe(title, () => {
     for (const cell of cells) {

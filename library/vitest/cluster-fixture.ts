@@ -1,9 +1,11 @@
 // The `cluster` that `clusterTest` gives to a test. No workload and no nemesis runs here: the test itself sends the
 // operations and kills the nodes. The fixture records what its clients see into a run's folder, as `minos run` does,
 // so that a failing test can leave a history and a report.
-import { rebuildReport, type PlanFields } from "../../campaign/index.js";
+import { join } from "node:path";
+import { rebuildReport } from "../../campaign/index.js";
 import { UsageError, createRandom, type Random } from "../../common/index.js";
 import {
+  clusterOptionsOf,
   createRunDirectory,
   describeEnvironment,
   historyHeader,
@@ -12,21 +14,48 @@ import {
   writeJson,
   type Plan,
 } from "../../run/index.js";
-import { parsePlanFile, prepareRun } from "../../plan/index.js";
+import { parsePlanFile, prepareRun, type WrittenPlan } from "../../plan/index.js";
 import { judge } from "../../checker/index.js";
 import {
   removeFolderOfRuns,
   connectTo,
-  nodesOn,
   Readiness,
   servingOf,
+  type CapabilityName,
   type Cluster,
   type ClusterEvent,
   type NodeName,
+  type Parts,
 } from "../../cluster/index.js";
 import { FileSink, Recorder, systemClock, type HistoryEvent } from "../../history/index.js";
+import { bootPrepared } from "./boot.js";
 import { TestClient } from "./test-client.js";
 
+/** The parts that each real cluster has. Only containers have `resources` and `packets`. */
+type RealPart =
+  | "links"
+  | "disks"
+  | "power"
+  | "clocks"
+  | "interceptors"
+  | "threads"
+  | "nodePrograms"
+  | "adminActions"
+  | "members"
+  | "versions";
+
+/** A part whose methods take a node's name as a plain text. Inside Minos, such a name has a type of its own. */
+type WithPlainNames<Type> = Type extends NodeName
+  ? string
+  : Type extends (...args: infer Args) => infer Result
+    ? (...args: WithPlainNames<Args>) => Result
+    : { [Key in keyof Type]: WithPlainNames<Type[Key]> };
+
+type Control = Omit<Cluster, keyof Parts | "processes" | ByNode> &
+  WithPlainNames<Pick<Cluster, "processes" | ByNode> & Partial<Omit<Parts, RealPart>> & Pick<Parts, RealPart>>;
+type ByNode = "status" | "clientAddress" | "adminAddress";
+
+/** The `cluster` that each test of `clusterTest` gets. */
 export interface ClusterFixture {
   /** The seed of `random`. It comes from the environment variable `MINOS_SEED`, or else is drawn. */
   readonly seed: number;
@@ -36,8 +65,11 @@ export interface ClusterFixture {
   readonly nodes: readonly NodeName[];
   /** The nodes that take clients: all nodes, unless the system names other servers. */
   readonly servers: readonly NodeName[];
-  /** The underlying cluster, for all other faults. These are not confirmed, so the test must check their effect. */
-  readonly control: Cluster;
+  /**
+   * The underlying cluster, for all other faults (docs/library.md#script-a-scenario). These are not confirmed, so the test must
+   * check their effect.
+   */
+  readonly control: Control;
   /**
    * Creates a client that sends one operation at a time to this server, unless the system's clients choose their
    * servers themselves. A test may have up to 1,000 clients.
@@ -52,7 +84,8 @@ export interface ClusterFixture {
 }
 
 export interface BootInput {
-  readonly plan: PlanFields;
+  readonly plan: WrittenPlan;
+  readonly prepare: readonly CapabilityName[] | undefined;
   /** The results folder, in which the test gets a run's folder. */
   readonly results: string;
   /** With null, a seed is drawn. */
@@ -69,7 +102,7 @@ const pollEveryMs = 20;
  * Boots a cluster. Returns the fixture for the test, and the functions that end it. After `end`, call either `keep` or
  * `discard`. Rejects with UsageError or ClusterError, and then leaves no node running.
  */
-export async function bootFixture({ plan: fields, results, seed, signal }: BootInput) {
+export async function bootFixture({ plan: fields, prepare, results, seed, signal }: BootInput) {
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
   const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
@@ -84,24 +117,25 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   const plan: Plan = { ...prepared.plan, concurrency: maxClients };
   const directory = createRunDirectory(results, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
-  const cluster = await on.create({
-    system,
-    nodes: nodesOn(on, plan.nodes),
-    replication: plan.replication,
-    runId,
-    directory: directory.path,
-  });
+  writeJson(directory.planFile, plan);
+  writeJson(directory.environmentFile, describeEnvironment(prepared, null, provenance));
 
+  const options = { ...clusterOptionsOf(prepared), runId, directory: directory.path };
+  const create = (capabilities: readonly CapabilityName[]) => on.create({ ...options, prepare: capabilities });
   const problems: string[] = [];
-  cluster.onEvent((event) => problems.push(...problemsIn(event)));
-  try {
-    writeJson(directory.planFile, plan);
-    writeJson(directory.environmentFile, describeEnvironment(prepared, null, provenance));
-    await cluster.boot(signal);
-  } catch (error) {
-    await cluster.teardown();
-    throw error;
+
+  async function boot(created: Cluster): Promise<void> {
+    // A boot that has failed may have left data and problems, which the next one must not inherit.
+    problems.length = 0;
+    removeFolderOfRuns(join(directory.path, "nodes"));
+    created.onEvent((event) => problems.push(...problemsIn(event)));
+
+    await created.boot(signal).catch(async (error: unknown) => {
+      await created.teardown();
+      throw error;
+    });
   }
+  const cluster = await bootPrepared({ system, create, boot }, prepare);
 
   const recorder = new Recorder({
     clock: systemClock(),
@@ -118,7 +152,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     random: createRandom(plan.seed, "vitest"),
     nodes: cluster.nodes,
     servers,
-    control: cluster,
+    control: cluster as unknown as Control,
     client(server) {
       if (!servers.some((name) => name === server) && system.servers !== undefined)
         throw new Error(`the node "${server}" does not serve clients; use one of ${servers.join(", ")}`);

@@ -1,13 +1,20 @@
 // Extends vitest's `test` with a cluster per test. A failing test keeps its history and report.
 import { test, type TestAPI } from "vitest";
-import { type PlanFields } from "../../campaign/index.js";
+import type { CapabilityName } from "../../cluster/index.js";
+import type { ExactPlan, WrittenPlan } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 import { attachmentLines, attachToFailure, quotedPattern } from "./attach.js";
 import { bootFixture, type ClusterFixture } from "./cluster-fixture.js";
 
-export interface ClusterTestOptions {
-  /** Plan fields (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). */
-  readonly plan?: PlanFields;
+/** The argument of `clusterTest`. */
+export interface ClusterTestOptions<Plan = WrittenPlan> {
+  /** The fields of a plan (docs/plans.md), such as `system`, `nodes` and `on`. */
+  readonly plan?: ExactPlan<Plan>;
+  /**
+   * The faults for which the cluster is prepared at its boot, such as `["disk-full"]`. Default: all that the machine allows,
+   * except `disk-full` and `disk-slow`, which rule out `power-cut`.
+   */
+  readonly prepare?: readonly CapabilityName[];
   /** Where failing tests leave history, logs and report. Default: `./results`. */
   readonly results?: string;
 }
@@ -37,12 +44,15 @@ const seedVariable = "MINOS_SEED";
  * });
  * ```
  */
-export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster: ClusterFixture }> {
+export function clusterTest<Plan = WrittenPlan>(
+  options: ClusterTestOptions<Plan> = {},
+): TestAPI<{ cluster: ClusterFixture }> {
   return test.extend<{ cluster: ClusterFixture }>({
     cluster: async ({ task, signal }, use) => {
       const seed = seedOf(process.env[seedVariable]);
       const booted = await bootFixture({
         plan: options.plan ?? {},
+        prepare: options.prepare,
         results: options.results ?? "results",
         seed,
         signal,

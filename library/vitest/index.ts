@@ -1,7 +1,22 @@
-// The entry `minos-suite/vitest`: campaigns as tests, and a cluster fixture. Importing this file also adds the matchers
-// of `minos-checker/vitest`.
+// The entry `minos-suite/vitest`: campaigns as tests, and a cluster fixture. Importing this file also adds the matcher
+// `toBeValid`, and those of `minos-checker/vitest`.
+import { expect } from "vitest";
 import "../../extensions/install.js";
 import "./add-matchers.js";
+import { matchValid } from "./verdict-matcher.js";
+
+declare module "vitest" {
+  interface Matchers<R, T> {
+    /** Asserts that a run or its verdict is valid, and otherwise tells its story. An unknown verdict fails, even when negated. */
+    toBeValid(): R;
+  }
+}
+
+expect.extend({
+  toBeValid(received: unknown) {
+    return matchValid(received, this.isNot);
+  },
+});
 
 export { campaign, type CampaignTests } from "./campaign.js";
 export { clusterTest, type ClusterTestOptions } from "./cluster-test.js";

@@ -18,7 +18,10 @@ export interface TestClientInput {
   readonly connect: () => Promise<Client>;
 }
 
-/** Each method resolves to the reply, whose `outcome` is `ok`, `fail` or `info` (indeterminate). */
+/**
+ * What `cluster.client(node)` returns. Each call is recorded in the history, and resolves to `{ outcome, output, error }`. The
+ * outcome is `ok`, `fail` or `info` (indeterminate), so an error of the system does not reject.
+ */
 export class TestClient {
   #process: number;
   #client: Client | null = null;
@@ -28,10 +31,12 @@ export class TestClient {
     this.#process = options.thread;
   }
 
+  /** Reads a key. */
   get(key: JsonValue): Promise<ClientReply> {
     return this.invoke("get", key, null);
   }
 
+  /** Writes a key. */
   put(key: JsonValue, value: JsonValue): Promise<ClientReply> {
     return this.invoke("put", key, value);
   }
@@ -41,11 +46,14 @@ export class TestClient {
     return this.invoke("cas", key, { expected, new: next });
   }
 
-  /** Calls any function of the system. Rejects if the client has an open operation. */
+  /**
+   * Calls any of the system's `functions`, as in `invoke("append", "log-1", { body: 7 })`. The input is null by default, and
+   * the time limit is the plan's `operation_timeout_ms`. Rejects if the client has an open operation.
+   */
   async invoke(
     name: string,
     key: JsonValue,
-    input: JsonValue,
+    input: JsonValue = null,
     timeoutMs = this.options.timeoutMs,
   ): Promise<ClientReply> {
     if (this.#isBusy)

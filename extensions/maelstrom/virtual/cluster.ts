@@ -108,7 +108,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   }
 
   readonly power: Power = {
-    cut: async (node, { flush }) => {
+    cut: async (node, { flush = false } = {}) => {
       const { hasCommitted } = await this.#kill(node);
       if (flush) return { marker: "kept", files: [] };
 
