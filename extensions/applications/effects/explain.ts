@@ -16,7 +16,15 @@ import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
 import { describeWebhook } from "../webhooks/evidence.js";
 import { deliveryOf } from "./promise.js";
 import { hasSucceeded, routeOf } from "./routes.js";
-import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
+import {
+  atDisturbedWebhook,
+  callsOf,
+  overtakingOf,
+  windowOfDuplicate,
+  windowOfLoss,
+  windowUntil,
+  type Overtaking,
+} from "./windows.js";
 import {
   firstPossibleSubmit,
   type Effects,
@@ -251,7 +259,7 @@ export class Explainer {
     const site = siteOfDuplicate(this.effects, submission, first.call, second.call);
     const step = second.call?.route;
     const window = {
-      ...windowOfDuplicate(ofRoute, submission, seenNs, this.events),
+      ...atDisturbedWebhook(windowOfDuplicate(ofRoute, submission, seenNs, this.events), ofRoute, submission),
       ...(site !== null && { site }),
       ...(step !== undefined && { step }),
     };
@@ -355,12 +363,13 @@ export class Explainer {
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
     const seenNs = violation.timeNs ?? 0;
-    const window = {
+    const located = {
       ...windowOfLoss(ofRoute, missing, seenNs),
       ...(site !== undefined && { site }),
       ...(step !== undefined && { step }),
       ...(request !== undefined && { requestOfSite: request }),
     };
+    const window = atDisturbedWebhook(located, ofRoute, submission);
     const refusedNs = tries[0]?.timeNs;
     if (refusedNs !== undefined)
       return { ...violation, window: { ...window, fromNs: Math.min(window.fromNs, refusedNs), likelyNs: refusedNs } };

@@ -9,6 +9,7 @@
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import { canonical, type CauseWindow } from "../../../checker/index.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
+import { kindOfWebhook } from "../webhooks/events.js";
 import { isRefusal } from "./events.js";
 
 /** So many later ids are compared. A single one may have been in the same batch as the lost id, or be late itself. */
@@ -134,6 +135,15 @@ export function windowOfDuplicate(
     ({ time }) => time > firstNs && time <= secondNs && time >= secondNs - nearNs.start,
   );
   return { fromNs, likelyNs: wasCutOff || restart === undefined ? firstNs : restart.time, toNs: secondNs };
+}
+
+/** If Minos has disturbed a webhook of the id, that is the likeliest cause, and the step at which the cells should look. */
+export function atDisturbedWebhook(window: CauseWindow, { webhooks }: Effects, { id }: Submission): CauseWindow {
+  const webhook = webhooks.get(id)?.findLast(({ trouble }) => trouble !== undefined);
+  if (webhook === undefined) return window;
+
+  const { dueNs, route } = webhook;
+  return { ...window, likelyNs: dueNs, toNs: Math.max(window.toNs, dueNs), step: kindOfWebhook(route) };
 }
 
 /** The window of an effect that has come at `effectNs`, although it should have come earlier or not at all. */

@@ -28,6 +28,7 @@ import {
   isStep,
   isUsual,
   placeOfKind,
+  untilLastCall,
   usualStepsOf,
   visitsOf,
   type UsualStep,
@@ -351,7 +352,11 @@ export function sitesOfLosses(
   const wayOf = (submission: Submission): readonly Visit[] =>
     allVisitsOf(submission).filter(({ kind, isPushed = false }) => !(isPushed && broadcastKinds.has(kind)));
 
-  const usual = usualStepsOf(sample.map(wayOf), requests);
+  const healthyWays = sample.map(wayOf);
+  const usual = usualStepsOf(
+    effects.promise.source === "both" ? healthyWays : healthyWays.map(untilLastCall),
+    requests,
+  );
   if (usual.every(isCall)) return [];
 
   const unanswered = requests

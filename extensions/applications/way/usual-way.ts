@@ -116,8 +116,8 @@ export function broadcastKindsOf(ways: readonly (readonly Visit[])[]): ReadonlyS
   return new Set(frequent.map(([kind]) => kind));
 }
 
-/** What follows the last call cannot lose an id. If the client lists the effects, there is no call, and any step may be the effect. */
-function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
+/** If the calls are the only effects, what follows the last one cannot lose an id. */
+export function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
   const lastIndex = visits.findLastIndex(isCall);
   return lastIndex === -1 ? visits : visits.slice(0, lastIndex + 1);
 }
@@ -149,7 +149,7 @@ export function usualStepsOf(
 ): readonly UsualStep[] {
   const recognisedShares = recognisedSharesOf(requests);
   const firstVisits = ways.flatMap((way) =>
-    [...groupBy(untilLastCall(way), keyOf).values()].flatMap(([visit], position) =>
+    [...groupBy(way, keyOf).values()].flatMap(([visit], position) =>
       visit === undefined ? [] : { ...visit, position },
     ),
   );

@@ -46,7 +46,7 @@ const breakagesOfRelay: Partial<Record<Breakage, RequestBreakage>> = {
  * Two copies of a webhook race within a millisecond or two, so luck would decide their cell. The first answers that their handlers
  * get are therefore delayed, as by a busy database. Each handler has then looked before the other one acts.
  */
-const race = { answers: 8, delayMs: 50 };
+const delaysOfRaceMs = [200, 100, 50, 50, 50, 50, 50, 50];
 
 class AimingRelay extends LinkRelay {
   constructor(
@@ -69,8 +69,8 @@ export class Hits {
   /** The nodes that Minos has killed, until they are ready again. */
   readonly #restarts = new Map<NodeName, Promise<void>>();
   readonly #refusals = new Set<ServiceFault>();
-  /** For each id whose webhook comes twice at once, how many answers are still to be delayed. */
-  readonly #delaysById = new Map<number, number>();
+  /** For each id whose webhook comes twice at once, the delays that its next answers get. */
+  readonly #delaysById = new Map<number, number[]>();
   /** When the last hold or refusal ends that ends by itself. */
   #troubleEndsMs = 0;
   /** The first error of a restart. */
@@ -180,11 +180,8 @@ export class Hits {
   }
 
   #delayOfRace({ ids }: Passage): Break | null {
-    const id = ids.find((candidate) => (this.#delaysById.get(candidate) ?? 0) > 0);
-    if (id === undefined) return null;
-
-    this.#delaysById.set(id, (this.#delaysById.get(id) ?? 0) - 1);
-    return { how: "answer-withheld", passes: false, forMs: race.delayMs };
+    const [forMs] = ids.flatMap((id) => this.#delaysById.get(id)?.shift() ?? []);
+    return forMs === undefined ? null : { how: "answer-withheld", passes: false, forMs };
   }
 
   #exchangeOfWebhook({ route }: DueWebhook, node: string): Exchange {
@@ -219,7 +216,7 @@ export class Hits {
     if (followed === undefined) return () => undefined;
 
     followed.take(this.#exchangeOfWebhook(due, node), false, ids.nowMs());
-    if (due.trouble === "at-once") this.#delaysById.getOrInsert(due.id, race.answers);
+    if (due.trouble === "at-once") this.#delaysById.getOrInsert(due.id, [...delaysOfRaceMs]);
     followed.openWebhooks += 1;
     return () => {
       followed.openWebhooks -= 1;
