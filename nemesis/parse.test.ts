@@ -38,6 +38,7 @@ const good = [
   { kind: "bulk-load", ...timed, target: { by: "all" }, writes: 100, keys: 10, bytes: 1_024 },
   { kind: "load-pause", ...timed, target: { by: "all" }, of: "writes" },
   { kind: "outside-service", ...timed, target: { by: "all" }, how: "lose-answer" },
+  { kind: "webhooks", ...timed, target: { by: "all" }, how: "twice" },
   { kind: "duplicate-requests", ...timed, target: { by: "all" }, copies: 2, every_ms: 10 },
   { kind: "duplicate-requests", ...timed, target: { by: "all" }, every_ms: 2 },
   { kind: "latency", ...timed, target: { by: "minority", group: "random" }, latency_ms: 100, jitter_ms: 0 },

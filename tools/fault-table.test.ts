@@ -34,6 +34,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "bulk-load": { writes: 100, keys: 10, bytes: 1_024 },
   "load-pause": { of: "writes", target: { by: "all" } },
   "outside-service": { how: "refuse", target: { by: "all" } },
+  webhooks: { how: "twice", target: { by: "all" } },
   "error-answers": { of: "services" },
 };
 const clusters = capabilitiesByCluster();

@@ -79,7 +79,7 @@ export const families: readonly Family[] = [
     draw: refusalOfId,
   },
   {
-    name: "webhooks",
+    name: "disturbed-webhooks",
     comesBefore: "own-faults",
     weight: 12,
     needsSteadyLoad: true,

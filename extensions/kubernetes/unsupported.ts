@@ -28,7 +28,7 @@ const neverPossible: Readonly<Record<string, readonly CapabilityName[]>> = {
   ],
   "the manifests decide the members": ["change-members", "spare-nodes", "lone-member", "replace-member"],
   "the manifests decide the images and the limits of pods": ["upgrade", "cpu-quota", "memory-limit"],
-  "pods cannot call the machine on which Minos runs": ["outside-service"],
+  "pods cannot call the machine on which Minos runs": ["outside-service", "webhooks"],
 };
 
 function whyOperatorIsSpared({ operator, allowed }: Installation): string | null {

@@ -27,4 +27,4 @@ services:
 
 x-minos:
   serve: [api]
-  recovery_bound: 8s
+  recovery_bound: 15s

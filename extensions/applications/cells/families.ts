@@ -44,7 +44,7 @@ const standsFor = [
   "outside-failures",
   "outside-outages",
   "refused-ids",
-  "webhooks",
+  "disturbed-webhooks",
 ];
 
 export const familiesOfCells: readonly Family[] = [
