@@ -28,6 +28,7 @@ describeWithPowerCuts("the control of a scripted test", () => {
     await links.holdNext?.([{ from: "n1", to: "n2" }], null);
 
     await cluster.control.healEverything();
-    expect(await cluster.client("n1").invoke("get", "x")).toMatchObject({ outcome: "ok", output: null });
+    const client = cluster.client("n1");
+    await expect.poll(() => client.invoke("get", "x")).toMatchObject({ outcome: "ok", output: null });
   });
 });
