@@ -9,7 +9,7 @@ import {
 import { namespaceOwnerOf, type Model } from "../file/model.js";
 import type { Project } from "../file/project.js";
 import { factsOf, settingsOf, type ServiceFacts } from "../file/service-facts.js";
-import { anyOf, isInnerProxy } from "../roles/index.js";
+import { anyOf } from "../roles/index.js";
 
 type Services = Pick<Project, "model" | "roles">;
 
@@ -97,12 +97,12 @@ function callsIn({ model, roles }: Services): readonly Call[] {
         .map((to) => ({ from: from.name, to: to.name, obstacle: obstacleOf(from, to) })),
     );
 
-  // A spared service matters as a caller only if it passes the requests of the nodes on.
-  const sparedProxies = spared.filter((facts) => isInnerProxy(facts, running));
+  // A spared service matters as a caller only if a node uses it, and so may send its requests through it.
+  const between = spared.filter(({ name }) => running.some((facts) => isNode(facts) && facts.uses.includes(name)));
   return [
     ...callsBetween(nodes, nodes),
     ...callsBetween(running.filter(isNode), spared),
-    ...callsBetween(sparedProxies, running.filter(isNode)),
+    ...callsBetween(between, running.filter(isNode)),
   ];
 }
 

@@ -69,7 +69,7 @@ export class Diversions implements ServiceConnections {
     // The caller may have resolved the callee's name to its address in any network that they share.
     for (const [name, { IPAddress: host, Gateway }] of Object.entries(callee?.NetworkSettings.Networks ?? {})) {
       const caller = callerNetworks[name]?.IPAddress;
-      if (caller === undefined) continue;
+      if (caller === undefined || host === "") continue;
 
       // The engine does not tell a container the gateway of an internal network.
       const gateway = Gateway || (await gatewayOf(docker, name));
