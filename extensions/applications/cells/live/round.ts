@@ -43,7 +43,7 @@ const maxControls = 3;
 const minPatienceMs = 1_500;
 const idleKeyPauseMs = 200;
 /** An id whose steps have paused for this long has left its node, or has ended its way. */
-const quietMs = { beforeControl: 20, atEnd: 150 };
+const quietMs = { beforeControl: 20, atEnd: 150, afterWebhook: 600 };
 const loadBeside = { maxUnderWay: 8, forgetAfterMs: 3_000 };
 
 /** Whether an id has got through the application since its latest hit. */
@@ -190,6 +190,14 @@ export class Round {
 
     if (hasLanded()) await bench.until(() => isQuietFor(quietMs.beforeControl) && followed.outcome !== undefined, 300);
     else followed.armed = undefined;
+
+    // The hit of a webhook lands before its deliveries. A kill for the next cell would roll their handlers back, and so hide a race.
+    const [hit] = sent.cell.hits;
+    if (!hasLanded() || hit === undefined || !isWebhook(hit.step) || hit.how === "webhook-late") return;
+
+    const isHandled = (): boolean =>
+      followed.hasTaken(hit.step) && followed.openWebhooks === 0 && isQuietFor(quietMs.afterWebhook);
+    await bench.until(isHandled, bench.boundMs);
   }
 
   /** Sends controls until one gets through. If none does, the wait for the effects decides whether the application is blocked. */
