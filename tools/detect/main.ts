@@ -5,63 +5,89 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { Argument, Command } from "commander";
 import { packageInfo } from "../../common/index.js";
-import { comparisonOf, type Measurement } from "./comparison.js";
+import { runsBelow } from "../yardstick/runs-below.js";
+import { comparisonOf, type ComparedHunt, type Measurement } from "./comparison.js";
 import { findsBelow, withObjectsOfGroups } from "./finds.js";
 import { measureProcessorTime } from "./processor-time.js";
-import { releaseWithBugs } from "./release.js";
-import { countTrialsBelow } from "./sequences.js";
-import { switchOn } from "./switches.js";
-import { bugsOf, readBugTable, systemsWithTable } from "./table.js";
+import { countTrialsOf } from "./sequences.js";
+import { bugsOfSubject, subjectNamed, subjectNames } from "./subjects.js";
 
 const { root } = packageInfo();
 const program = new Command("npm run bench -- detect")
   .description("hunt in a release into which fixed bugs were put back, and in a control without them")
-  .addArgument(new Argument("<system>", "the system").choices(systemsWithTable))
+  .addArgument(new Argument("<system>", "the system").choices(subjectNames))
   .argument("[options...]", "further options of minos hunt, after --")
   .option("--on <bugs>", "the bugs of each hunt, as in 6526,7005/7387 for two hunts (default: only the control)")
+  .option("--plain", "hunt in the release that Minos installs, which has no bug to switch on")
   .option("--before <folder>", "a built checkout of an earlier commit, which makes the same hunts")
   .option("--budget <time>", "the length of each hunt", "10m")
+  .option("--seed <number>", "the first seed of each hunt", "1")
   .option("--results <folder>", "keeps the hunts; one that it has already is not repeated (default: a new folder)")
   .parse();
 
 const [system = "", ...huntOptions] = program.args;
-const options = program.opts<{ on?: string; before?: string; budget: string; results?: string }>();
+const options = program.opts<{
+  on?: string;
+  plain?: true;
+  before?: string;
+  budget: string;
+  seed: string;
+  results?: string;
+}>();
 const resultsFolder = resolve(options.results ?? join(root, ".cache", `detect-${Date.now()}`));
-const table = readBugTable(system);
-const bugs = bugsOf(table);
+const isPlain = options.plain === true;
+const bugs = isPlain ? [] : bugsOfSubject(system);
 
 const bugsOfEachHunt = options.on?.split("/").map((list) => list.split(",")) ?? [];
 const unknownBug = bugsOfEachHunt.flat().find((bug) => !bugs.includes(bug));
 if (unknownBug !== undefined)
-  program.error(`${system} has no bug "${unknownBug}"; tools/detect/${system}.tsv lists them`);
+  program.error(`${system} has no bug "${unknownBug}" to switch on; the tables in tools/detect/ list them`);
 
-const release = releaseWithBugs(table);
+const subject = subjectNamed(system, { isPlain });
 
 /** The exit codes of a hunt that was made: valid, violated and unknown. */
 const codesWithResult = [0, 1, 2];
 
-async function hunt(checkout: string, chosen: readonly string[], folder: string): Promise<Measurement> {
+async function minosHunt(checkout: string, args: readonly string[]): Promise<void> {
   const minos = join(checkout, "dist", "cli", "main.js");
-  const target = ["--system", system, "--system-version", table.version];
-  const args = [minos, "hunt", ...target, "--budget", options.budget, "--results", folder, ...huntOptions];
   // The trials are counted from the histories of all runs, so the hunt must keep them.
-  const env = { ...process.env, MINOS_DISK_LIMIT_MB: "Infinity", MINOS_SYSTEMS: release.systemsFolder };
+  const env = { ...process.env, MINOS_DISK_LIMIT_MB: "Infinity", ...subject.environment };
+  const child = spawn(process.execPath, [minos, "hunt", ...args], {
+    env,
+    cwd: subject.folder,
+    stdio: ["ignore", 2, 2],
+  });
 
-  const switchOff = switchOn(release.switchFile, bugs, chosen);
+  const [code] = (await once(child, "close")) as [number | null];
+  if (code === null || !codesWithResult.includes(code)) throw new Error("the hunt has failed; its output says why");
+}
+
+async function hunt(checkout: string, chosen: readonly string[], folder: string): Promise<Measurement> {
+  const ofNewHunt = [...subject.options, "--seed", options.seed, ...huntOptions];
+  // No option leaves out only the matrix. But a hunt makes it only once, so the measured hunt resumes a short one.
+  const { budgetOfMatrix } = subject;
+  if (budgetOfMatrix !== undefined)
+    await minosHunt(checkout, [...ofNewHunt, "--budget", budgetOfMatrix, "--results", folder]);
+  const earlierRuns = new Set(runsBelow(folder).map(({ path }) => path));
+  const which = budgetOfMatrix === undefined ? ofNewHunt : ["--resume", "latest"];
+
+  const switchOff = subject.switchOn(chosen);
   const beganMs = performance.now();
   const endMeasuring = measureProcessorTime();
-  const child = spawn(process.execPath, args, { env, stdio: ["ignore", 2, 2] });
-  const [code] = (await once(child, "close")) as [number | null];
+  const [ended] = await Promise.allSettled([
+    minosHunt(checkout, [...which, "--budget", options.budget, "--results", folder]),
+  ]);
   const seconds = (performance.now() - beganMs) / 1000;
   const processorTime = endMeasuring();
   const steps = withObjectsOfGroups(switchOff());
 
-  if (code === null || !codesWithResult.includes(code)) program.error("the hunt has failed; its output says why");
+  if (ended.status === "rejected") throw ended.reason;
   writeFileSync(join(folder, "steps.jsonl"), steps.map((step) => `${JSON.stringify(step)}\n`).join(""));
 
   const ofChosen = steps.filter(({ bug }) => chosen.includes(bug));
   const wrongSteps = Object.fromEntries(chosen.map((bug) => [bug, steps.filter((step) => step.bug === bug).length]));
-  return { seconds, processorTime, trials: countTrialsBelow(folder), wrongSteps, finds: findsBelow(folder, ofChosen) };
+  const trials = countTrialsOf(runsBelow(folder).filter(({ path }) => !earlierRuns.has(path)));
+  return { seconds, processorTime, trials, wrongSteps, finds: findsBelow(folder, ofChosen) };
 }
 
 async function measurementOf(name: string, checkout: string, chosen: readonly string[]): Promise<Measurement> {
@@ -74,11 +100,11 @@ async function measurementOf(name: string, checkout: string, chosen: readonly st
   return measurement;
 }
 
-const hunts = new Map<string, Measurement>();
+const hunts: ComparedHunt[] = [];
 for (const chosen of [[], ...bugsOfEachHunt]) {
-  const name = chosen.join("-") || "control";
-  if (options.before !== undefined)
-    hunts.set(`${name}, before`, await measurementOf(`${name}-before`, resolve(options.before), chosen));
-  hunts.set(name, await measurementOf(name, root, chosen));
+  const name = chosen.join("-") || (isPlain ? "plain" : "control");
+  const before =
+    options.before === undefined ? null : await measurementOf(`${name}-before`, resolve(options.before), chosen);
+  hunts.push({ name, before, after: await measurementOf(name, root, chosen) });
 }
 console.log(comparisonOf(hunts));

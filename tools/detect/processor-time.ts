@@ -16,7 +16,9 @@ function roleOf(name: string, commandLine: string): Role | null {
   if (commandLine === "") return null;
   if (name.startsWith("minos-intercept")) return "interceptor";
   if (/toxiproxy/.test(commandLine.slice(0, 300))) return "proxy";
-  return /^(?:perl|sockets-)/.test(name) || commandLine.includes("dist/cli/main.js") ? "runner" : "nodes";
+  return /^(?:perl|sockets-)/.test(name) || /dist\/cli\/main\.js|host-runs|judge-runs/.test(commandLine)
+    ? "runner"
+    : "nodes";
 }
 
 const allPids = (): readonly string[] => readdirSync("/proc").filter((name) => /^\d+$/.test(name));

@@ -2,10 +2,12 @@
 // rule holds for any build of Minos.
 import { existsSync, readFileSync } from "node:fs";
 import { trialsOf, type FaultEvent, type HistoryEvent } from "../../history/index.js";
-import { runsBelow } from "../yardstick/runs-below.js";
+import type { RunDirectory } from "../../run/index.js";
 
 export interface TrialCounts {
   runs: number;
+  /** The runs that came to no verdict, or to an unknown one. */
+  unknownRuns: number;
   operations: number;
   /** The trials that have begun. */
   begun: number;
@@ -37,21 +39,29 @@ export function countSequences(events: readonly FaultEvent[]): number {
   return count;
 }
 
-export function countTrialsBelow(folder: string): TrialCounts {
-  const counts: TrialCounts = { runs: 0, operations: 0, begun: 0, withoutVerdict: 0, sequences: 0, byFamily: {} };
+export function countTrialsOf(runs: readonly RunDirectory[]): TrialCounts {
+  const counts: TrialCounts = {
+    runs: runs.length,
+    unknownRuns: 0,
+    operations: 0,
+    begun: 0,
+    withoutVerdict: 0,
+    sequences: 0,
+    byFamily: {},
+  };
 
-  for (const { historyFile, verdictFile } of runsBelow(folder)) {
+  for (const { historyFile, verdictFile } of runs) {
+    const valid = validityIn(verdictFile);
+    if (valid === "unknown") counts.unknownRuns += 1;
     if (!existsSync(historyFile)) continue;
     const lines = readFileSync(historyFile, "utf8").split("\n").slice(1, -1);
     const events = lines.map((line) => JSON.parse(line) as HistoryEvent);
     const faults = events.filter((event) => event.type === "fault");
     const trials = trialsOf(events);
 
-    counts.runs += 1;
     counts.operations += events.filter(({ type }) => type === "invoke").length;
     counts.begun += trials.length;
 
-    const valid = validityIn(verdictFile);
     if (valid === "unknown") {
       counts.withoutVerdict += trials.length;
       continue;
