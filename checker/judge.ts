@@ -20,6 +20,7 @@ import {
   History,
   MalformedHistory,
   nodeEvents,
+  runnerEvents,
   workloadHistories,
   type HistoryEvent,
 } from "../history/index.js";
@@ -235,9 +236,18 @@ export function runToJudge(observed: Omit<Observed, "events">, history: History)
   return { run, logs };
 }
 
+/** The fingerprints of the violations after which a run has gone on, because its hunt had found them before. */
+const foundBeforeBy = (events: History["others"]): ReadonlySet<string> =>
+  new Set(runnerEvents(events, "live-violation").flatMap(({ detail }) => detail.found_before ?? []));
+
 /** Among equally bad violations, that of the earliest trial comes first, because the others may only follow from it. */
 function rankedViolations(results: readonly CheckerResult[], history: History, place: CauseWindows["place"]) {
-  const found = results.flatMap((result) => result.violations);
+  const foundBefore = foundBeforeBy(history.others);
+  const found = results
+    .flatMap((result) => result.violations)
+    .map((violation): Violation =>
+      foundBefore.has(violation.fingerprint) ? { ...violation, wasFoundBefore: true } : violation,
+    );
   const withTrials = found.map((violation) => ({ violation, trial: place(violation).trial?.trial ?? 0 }));
   const byTrial = withTrials.toSorted((left, right) => left.trial - right.trial).map(({ violation }) => violation);
 

@@ -111,7 +111,8 @@ export function announce(plan: Plan, terminal: Terminal): void {
 }
 
 /** `rerun` is the command that repeats the run, if that is not `minos run`. */
-type RunToPerform = PreparedRun & Pick<RunOptions, "freezeForMs" | "memory"> & { readonly rerun?: string };
+type RunToPerform = PreparedRun &
+  Pick<RunOptions, "freezeForMs" | "memory" | "partOfHunt"> & { readonly rerun?: string };
 
 /** Makes the run and shows its progress. Ctrl-C ends it cleanly, which sets `interrupted`. */
 export async function performRun(
@@ -128,7 +129,7 @@ export async function performRun(
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
 
     // `memory` is the file of --crash-point-file.
-    const { provenance, freezeForMs = null, memory = null } = prepared;
+    const { provenance, freezeForMs = null, memory = null, partOfHunt = {} } = prepared;
     const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs), notes);
     const options = {
       results: resultsFolder,
@@ -136,6 +137,7 @@ export async function performRun(
       observer,
       freezeForMs,
       memory,
+      partOfHunt,
       provenance,
       ...offeredCommands(prepared, prepared.rerun),
     };

@@ -105,7 +105,11 @@ export function refuseUnusedClusterOptions(command: Command, backends: readonly 
   if (batchVariable in process.env) return;
 
   if (backends.every((on) => isVirtualBackend(on)))
-    refuseOptions(command, ["context", "toxiproxy", "base-image", "crash-point-file"], "in a simulation");
+    refuseOptions(
+      command,
+      ["context", "toxiproxy", "base-image", "crash-point-file", "part-of-hunt"],
+      "in a simulation",
+    );
   if (backends.every((on) => on === "local")) refuseOptions(command, ["context", "base-image"], "on local processes");
 }
 

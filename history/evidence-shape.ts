@@ -269,7 +269,11 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     is_bound_assumed: optional(isBoolean),
   }),
   checkpoint: object<RunnerDetails["checkpoint"]>({ began_ns: isNumber, first_read: optional(isInteger) }),
-  "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),
+  "live-violation": object<RunnerDetails["live-violation"]>({
+    key: isPresent,
+    message: isString,
+    found_before: optional(listOf(isString)),
+  }),
   "violated-invariant": object<RunnerDetails["violated-invariant"]>({ invariant: isString, message: isString }),
   frozen: object<RunnerDetails["frozen"]>({ all_paused_after_ms: orNull(isNumber), held_ms: isNumber }),
   nemesis: object<RunnerDetails["nemesis"]>({ function: isString, type: isString, value: isPresent }),

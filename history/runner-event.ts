@@ -247,7 +247,12 @@ export interface RunnerDetails {
   readonly checkpoint: Checkpoint;
 
   /** The check of the growing history has found a violation while the run went on. */
-  readonly "live-violation": { readonly key: JsonValue; readonly message: string };
+  readonly "live-violation": {
+    readonly key: JsonValue;
+    readonly message: string;
+    /** If the run has gone on: the fingerprints that its hunt had found before, among which is that of this violation. */
+    readonly found_before?: readonly string[];
+  };
   /** A simulated system has violated one of its own invariants. */
   readonly "violated-invariant": { readonly invariant: string; readonly message: string };
   /**

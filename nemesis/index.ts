@@ -17,7 +17,7 @@ export * from "./executors/confirming.js";
 export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, scheduleOfList, whyNoFaults, type Nemesis } from "./generators/nemesis.js";
-export { isApplication, isFavourite } from "./families/common/favourites.js";
+export { isApplication, weightIn } from "./families/common/favourites.js";
 export { allFamilies, familyNames } from "./families/index.js";
 export {
   inTurn,

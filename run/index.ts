@@ -56,7 +56,7 @@ export { interimNote } from "./execute/observer.js";
 export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";
 export { runIdOf } from "./run-folder.js";
-export type { RunOptions } from "./run-options.js";
+export type { PartOfHunt, RunOptions } from "./run-options.js";
 export { run, runWith, type Run } from "./run.js";
 export {
   assertNotOutdated,

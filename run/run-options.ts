@@ -14,6 +14,14 @@ export interface EndedRun {
   readonly isVirtual: boolean;
 }
 
+/** What a hunt tells one of its runs. */
+export interface PartOfHunt {
+  /** The run should have its verdict by this time, and begins no trial that would make it later. Default: no limit. */
+  readonly endByUnixMs?: number;
+  /** The fingerprints of violations that the hunt has seen, and after which the run goes on. Default: none. */
+  readonly foundBefore?: readonly string[];
+}
+
 /** The second argument of `run`. */
 export interface RunOptions {
   /** The folder below which the run gets its own. Default: `results`. */
@@ -29,6 +37,8 @@ export interface RunOptions {
   readonly freezeForMs?: number | null;
   /** A file in which runs note the crash points that they have tried. Later runs then prefer the untried ones. */
   readonly memory?: string | null;
+  /** Only a hunt gives this, to tell its run when to end and what it has found. */
+  readonly partOfHunt?: PartOfHunt;
   /** Where each value of the plan came from, for environment.json. */
   readonly provenance?: Provenance;
   /** The command that the report shows to repeat the run. Default: the call with this seed. */

@@ -115,6 +115,7 @@ export async function runWith(where: RunProcess, test: Test | PreparedTest, opti
     observer: withMaskedNotes(options.observer ?? silentObserver),
     freezeForMs: options.freezeForMs ?? null,
     memory: options.memory ?? null,
+    partOfHunt: options.partOfHunt ?? {},
     provenance: options.provenance ?? {},
     // No command can repeat a test whose parts exist only in the caller's code, so the default is a line of code.
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),

@@ -6,12 +6,13 @@ import { MachineRoom, roomForRepeats } from "./machine-room.js";
 const gibibyte = 2 ** 30;
 
 /** A machine with 16 GiB of memory and of disk, on which each cluster has these costs. */
-function machineWith({ busyShare = 0.01, memoryBytes = 0, diskBytes = 0, quotaShare = Infinity }) {
+function machineWith({ busyShare = 0.01, lagMs = 0, memoryBytes = 0, diskBytes = 0, quotaShare = Infinity }) {
   const state = { atMs: 0, busyMs: 0, throttledMs: 0, clusters: 0 };
   const read = () => ({
     atMs: state.atMs,
     busyMs: state.busyMs,
     throttledMs: state.throttledMs,
+    lagMs: state.clusters * lagMs,
     freeMemoryBytes: 16 * gibibyte - state.clusters * memoryBytes,
     freeDiskBytes: 16 * gibibyte - state.clusters * diskBytes,
   });
@@ -41,6 +42,10 @@ test.each([
 
 test("under a quota that carries three clusters, the idle processors of the machine let in only a few more", () => {
   expect(machineWith({ busyShare: 0.05, quotaShare: 0.16 }).fill()).toBeLessThanOrEqual(6);
+});
+
+test("no cluster starts while the runner lags, although processors are idle", () => {
+  expect(machineWith({ lagMs: 4 }).fill()).toBeLessThanOrEqual(5);
 });
 
 test("after starved runs, fewer clusters run side by side", () => {

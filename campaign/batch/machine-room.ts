@@ -9,10 +9,12 @@
 //
 // With too many clusters, heartbeats alone would use up the processors, and all runs would starve together. So some
 // processor time stays free, a cluster that ends is not replaced while it is short, and each run that has lagged makes
-// that reserve larger.
+// that reserve larger. Most runs share one thread, which can be late while processors are still idle. So no cluster starts
+// while that runner lags, either.
 import { statfsSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { orElse } from "../../common/index.js";
+import { hostLagMs } from "./hosts.js";
 import { hasMuchLag, type Parallel } from "./parallel.js";
 import type { RunSummary } from "./run-summary.js";
 import { beginsAtOnce, type Trial } from "../../nemesis/index.js";
@@ -26,17 +28,23 @@ export interface MachineReading {
   readonly busyMs: number;
   /** The time for which a quota of processor time, such as a container's, has held Minos back since it started. */
   readonly throttledMs: number;
+  /** How late the timers of the runner have lately been, on average. */
+  readonly lagMs: number;
   readonly freeMemoryBytes: number;
   readonly freeDiskBytes: number;
 }
 
 /** The share of the processors' time that the clusters may use, and how far a run with much or little lag moves it. */
 const wantedBusyShare = { max: 0.93, min: 0.4, stepDown: 0.06, stepUp: 0.01 };
+/** At twice this lag, the runs begin to postpone their trials (run/execute/real/lag-monitor.ts). */
+const maxLagMs = 10;
+/** A single stall counts only as this lag, or it would keep further clusters out for a minute. */
+const maxCountedLagMs = 3 * maxLagMs;
 /**
- * The cost of a cluster is the higher of two averages over these times. The short one soon shows a rise. The long one
- * keeps a lull, in which all clusters happen to wait, from letting too many in.
+ * The cost of a cluster and the lag are the highest of their averages over these times. The short one soon shows a rise. The
+ * long ones keep a lull, in which all clusters happen to wait, from letting in clusters that would then stay for minutes.
  */
-const averagesOverMs = [2_000, 10_000];
+const averagesOverMs = [2_000, 10_000, 30_000];
 /** A boot takes all the processor time that it gets, and says little about the trials. So its time counts this much. */
 const weightOfBoot = 0.1;
 /** Clusters start at least this far apart on each core, so that their costs show before too many have joined. */
@@ -54,8 +62,8 @@ export class MachineRoom implements Parallel {
   /** The most clusters that the memory and the disk could carry. The processors may allow fewer. */
   limit: number;
   #wantedBusyShare = wantedBusyShare.max;
-  /** For each of `averagesOverMs`: the busy share of the processors, and the number of clusters that have caused it. */
-  readonly #averages = averagesOverMs.map((overMs) => ({ overMs, busyShare: 0, clusters: 0 }));
+  /** For each of `averagesOverMs`: the busy share of the processors, the lag, and the number of clusters that have caused them. */
+  readonly #averages = averagesOverMs.map((overMs) => ({ overMs, busyShare: 0, lagMs: 0, clusters: 0 }));
   #latest: MachineReading;
   /** The machine without any cluster of this batch. */
   #empty: MachineReading;
@@ -86,7 +94,8 @@ export class MachineRoom implements Parallel {
     const sharePerCluster = Math.max(...this.#averages.map(({ busyShare, clusters }) => busyShare / clusters));
     const busyShareWithNext = sharePerCluster * (underWay + 0.5);
     const isTooSoon = this.#latest.atMs < this.#allowedMs + startGapPerCoreMs / this.cores;
-    if (underWay >= this.limit || busyShareWithNext > this.#wantedBusyShare || isTooSoon) return false;
+    const isBusy = busyShareWithNext > this.#wantedBusyShare || this.#averages.some(({ lagMs }) => lagMs > maxLagMs);
+    if (underWay >= this.limit || isBusy || isTooSoon) return false;
 
     this.#allowedMs = this.#latest.atMs;
     return true;
@@ -109,6 +118,7 @@ export class MachineRoom implements Parallel {
     for (const average of this.#averages) {
       const weight = 1 - Math.exp((-weightOfTime * elapsedMs) / average.overMs);
       average.busyShare += weight * (busyShare - average.busyShare);
+      average.lagMs += weight * (Math.min(maxCountedLagMs, reading.lagMs) - average.lagMs);
       average.clusters += weight * (clusters - average.clusters);
     }
     this.#latest = reading;
@@ -185,6 +195,7 @@ function readMachine(folder: string): MachineReading {
     atMs,
     busyMs: atMs - idleMs,
     throttledMs: readThrottling()?.ms ?? 0,
+    lagMs: hostLagMs(),
     // `availableMemory` respects a container's memory limit.
     freeMemoryBytes: process.availableMemory(),
     freeDiskBytes: disk === null ? Number.MAX_SAFE_INTEGER : disk.bavail * disk.bsize,

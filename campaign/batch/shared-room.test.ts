@@ -1,18 +1,18 @@
-// How a hunt's search and its repeats divide a machine with room for two runs. The clock is made up.
+// How a hunt's search and its repeats divide a machine with room for a few runs. The clock is made up.
 import { expect, test } from "vitest";
 import { fixedParallel } from "./parallel.js";
-import { SharedRoom } from "./shared-room.js";
+import { SharedRoom, type Claim } from "./shared-room.js";
 
-function sharedMachine() {
+function sharedMachine(places: number, ofRepeats: Omit<Claim, "share"> = {}) {
   const clock = { nowMs: 0 };
-  const room = new SharedRoom(fixedParallel(2), () => clock.nowMs);
-  return { clock, search: room.join(() => 0.75), repeats: room.join(() => 0.25) };
+  const room = new SharedRoom(fixedParallel(places), () => clock.nowMs);
+  return { clock, search: room.join({ share: () => 0.75 }), repeats: room.join({ share: () => 0.25, ...ofRepeats }) };
 }
 
 const waitingWith = (underWay: number) => ({ underWay, booting: 0, wantsMore: true });
 
 test("the runs of one batch count against the limit of the other", () => {
-  const { search, repeats } = sharedMachine();
+  const { search, repeats } = sharedMachine(2);
 
   search.note?.(waitingWith(2));
   repeats.note?.(waitingWith(0));
@@ -20,49 +20,66 @@ test("the runs of one batch count against the limit of the other", () => {
   expect(repeats.allows(0)).toBe(false);
 });
 
-test("a batch that joins late gets the free places until its runs have had their share of the time", () => {
-  const { clock, search, repeats } = sharedMachine();
-  search.note?.(waitingWith(2));
-  clock.nowMs = 10_000;
+const resting = { underWay: 0, booting: 0, wantsMore: false };
 
-  search.note?.(waitingWith(0));
-  repeats.note?.(waitingWith(1));
-  expect([search.allows(0), repeats.allows(1)]).toEqual([false, true]);
+test("a batch that joins late gets only its share of the places, however long the other has had them all", () => {
+  const { clock, search, repeats } = sharedMachine(8);
+  search.note?.(waitingWith(8));
+  clock.nowMs = 600_000;
 
-  // The search has had 20 s, so a quarter of the whole is reached after 6.7 s.
-  clock.nowMs = 16_000;
-  repeats.note?.(waitingWith(1));
-  expect([search.allows(0), repeats.allows(1)]).toEqual([false, true]);
+  const allowedWith = (ofSearch: number, ofRepeats: number) => {
+    search.note?.(waitingWith(ofSearch));
+    repeats.note?.(waitingWith(ofRepeats));
+    return [search.allows(ofSearch), repeats.allows(ofRepeats)];
+  };
 
-  clock.nowMs = 17_000;
-  repeats.note?.(waitingWith(1));
-  expect([search.allows(0), repeats.allows(1)]).toEqual([true, false]);
+  expect(allowedWith(6, 1)).toEqual([false, true]);
+  expect(allowedWith(5, 2)).toEqual([true, false]);
 });
 
-test("a batch that wants no further run keeps no place from the other", () => {
-  const { clock, search, repeats } = sharedMachine();
+test("a single place goes to the batch that is behind its share of the time", () => {
+  const { clock, search, repeats } = sharedMachine(1);
+  const allowedAfter = (member: typeof search, runMs: number) => {
+    member.note?.(waitingWith(1));
+    clock.nowMs += runMs;
+    for (const waiting of [search, repeats]) waiting.note?.(waitingWith(0));
+    return [search.allows(0), repeats.allows(0)];
+  };
+
+  expect(allowedAfter(search, 30_000)).toEqual([false, true]);
+  expect(allowedAfter(repeats, 9_000)).toEqual([false, true]);
+  expect(allowedAfter(repeats, 2_000)).toEqual([true, false]);
+});
+
+test.each([
+  ["a batch that wants no further run keeps no place from the other", false, true],
+  ["one place is kept for a member that is about to make runs", true, false],
+])("%s", (_, hasWork, isAllowed) => {
+  const { search, repeats } = sharedMachine(2, { hasWork: () => hasWork });
+
   search.note?.(waitingWith(1));
-  clock.nowMs = 10_000;
+  repeats.note?.(resting);
 
-  repeats.note?.({ underWay: 0, booting: 0, wantsMore: false });
-
-  expect(search.allows(1)).toBe(true);
+  expect(search.allows(1)).toBe(isAllowed);
 });
 
-test("a batch that needs the whole machine gets each free place, whatever it has had, and the other waits even while it rests", () => {
-  const clock = { nowMs: 0 };
-  const room = new SharedRoom(fixedParallel(2), () => clock.nowMs);
+test("a member that can use only one place leaves the others to the search", () => {
+  const { search, repeats } = sharedMachine(8, { hasWork: () => true });
+
+  search.note?.(waitingWith(6));
+  repeats.note?.({ ...resting, underWay: 1 });
+
+  expect(search.allows(6)).toBe(true);
+});
+
+test("a batch that needs the whole machine gets each free place, and the other waits even while it rests", () => {
   let needsAll = true;
-  const search = room.join(() => 0.75);
-  const repeats = room.join(
-    () => 0.25,
-    () => needsAll,
-  );
+  const { clock, search, repeats } = sharedMachine(2, { needsAll: () => needsAll });
   search.note?.(waitingWith(0));
   repeats.note?.(waitingWith(1));
   clock.nowMs = 10_000;
 
-  repeats.note?.({ underWay: 0, booting: 0, wantsMore: false });
+  repeats.note?.(resting);
   expect([search.allows(0), repeats.allows(0)]).toEqual([false, true]);
 
   needsAll = false;

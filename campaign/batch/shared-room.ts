@@ -1,22 +1,39 @@
 // Lets several batches share the room of one machine, as a hunt's search and its repeats do.
 //
-// Each batch gets a `Parallel` of its own, and the limit of the whole counts the runs of all. A free place goes to the
-// waiting batch whose runs have had the least time so far, in proportion to its share. So a batch that joins late gets all
-// places until it has caught up, and then keeps to its share. Here, the repeats have a quarter:
+// Each batch gets a `Parallel` of its own, and the limit of the whole counts the runs of all. A free place goes to the waiting
+// batch that has the fewest runs under way, in proportion to its share. A run holds its place for minutes, so a batch that has
+// had less than its share gets nothing back later: it would shut the other one out for as long. Here, the repeats have a quarter:
 //
-//   search    ██████████████        ██████████████████████████████████████
-//   search    ██████████████████        ██████████████████████        ████
-//   repeats                 ████████                          ████████
-//   repeats                     ████████
+//   search    ██████████████████████████  ██████████████████████████
+//   search    ████████████████████  ██████████████████████████  ████
+//   search    ██████████████████████████████  ██████████████████████
+//   search    ████████✗                                     ████████
+//   repeats             ████████ ██████ ████████ █████████
 import type { BatchLoad, Parallel } from "./parallel.js";
 
+/** What a member of a shared room asks for. */
+export interface Claim {
+  /** The part of the places that the member now gets while all want more, which is above 0. It gets more if no other waits. */
+  share(): number;
+  /** Whether the member is about to make runs, so that one place is kept for it even between two of its batches. */
+  hasWork?(): boolean;
+  /** Whether the member needs the whole machine now, so that no other member may start a run. */
+  needsAll?(): boolean;
+}
+
 interface Member {
-  readonly share: () => number;
-  /** Whether this member needs the whole machine now, so that no other member may start a run. */
-  readonly needsAll: () => boolean;
+  readonly claim: Claim;
   load: BatchLoad;
-  /** How long all members together would have run if the runs of this one had always been exactly its share. */
+  /** The time of the member's runs, divided by its share. It decides between equals, as on a machine with only one place. */
   weightedMs: number;
+}
+
+const wantsPlace = ({ claim, load }: Member): boolean =>
+  load.wantsMore || (load.underWay === 0 && claim.hasWork?.() === true);
+
+function isBehind(member: Member, other: Member): boolean {
+  const placesOf = ({ claim, load }: Member): number => load.underWay / claim.share();
+  return (placesOf(member) - placesOf(other) || member.weightedMs - other.weightedMs) < 0;
 }
 
 export class SharedRoom {
@@ -30,13 +47,9 @@ export class SharedRoom {
     this.#countedUntilMs = nowMs();
   }
 
-  /**
-   * The limit for one more member, which may make one batch after another. `share` gives the part of the time that the member
-   * now gets while all want more, which is above 0. A member may exceed it as long as no other is waiting. While `needsAll` is
-   * true, the other members start no run, even if this one has nothing to start at that moment.
-   */
-  join(share: () => number, needsAll = (): boolean => false): Parallel {
-    const member: Member = { share, needsAll, load: { underWay: 0, booting: 0, wantsMore: false }, weightedMs: 0 };
+  /** The limit for one more member, which may make one batch after another. */
+  join(claim: Claim): Parallel {
+    const member: Member = { claim, load: { underWay: 0, booting: 0, wantsMore: false }, weightedMs: 0 };
     this.#members.push(member);
 
     const { room } = this;
@@ -55,8 +68,8 @@ export class SharedRoom {
 
   #allows(member: Member): boolean {
     const goesFirst = (other: Member): boolean =>
-      other.needsAll() || (other.load.wantsMore && other.weightedMs < member.weightedMs);
-    if (!member.needsAll() && this.#members.some(goesFirst)) return false;
+      other.claim.needsAll?.() === true || (isBehind(other, member) && wantsPlace(other));
+    if (member.claim.needsAll?.() !== true && this.#members.some(goesFirst)) return false;
 
     const totalOf = (count: "underWay" | "booting"): number =>
       this.#members.reduce((sum, { load }) => sum + load[count], 0);
@@ -66,7 +79,7 @@ export class SharedRoom {
   #countTime(): void {
     const atMs = this.nowMs();
     for (const member of this.#members)
-      member.weightedMs += (member.load.underWay * (atMs - this.#countedUntilMs)) / member.share();
+      member.weightedMs += (member.load.underWay * (atMs - this.#countedUntilMs)) / member.claim.share();
     this.#countedUntilMs = atMs;
   }
 }

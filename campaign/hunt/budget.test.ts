@@ -19,7 +19,12 @@ test.for([60_000, 120_000, 480_000, 8 * 3_600_000])(
 );
 
 test("a budget that is shorter than any run lets the first run finish, and still ends one that is stuck", () => {
-  expect(endOfHunt(5_000, shortestRunMs)).toEqual({ plannedMs: 5_000, interruptMs: 120_000, killMs: 125_000 });
+  expect(endOfHunt(5_000, shortestRunMs)).toEqual({
+    plannedMs: 5_000,
+    verdictMs: 105_000,
+    interruptMs: 120_000,
+    killMs: 125_000,
+  });
 });
 
 const cutOffAfter = (durationMs: number) => unknownFor("interrupted", { cut_off: "stuck", duration_ms: durationMs });

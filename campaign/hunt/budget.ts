@@ -1,6 +1,7 @@
 // Ends a hunt on real nodes at most a tenth after its budget, even if a run is stuck.
 //
-// A run has many waits, each with its own limit, and together they can take minutes. Its process may even hang. So the
+// Each run is told when its verdict is due, and begins no trial that it could not end by then (nemesis/executors/trial-times.ts).
+// But a run has many waits, each with its own limit, and together they can take minutes. Its process may even hang. So the
 // hunt does not rely on the run, and counts back from the latest time at which it must be over:
 //
 //   … runs | time for a late run | time for a clean end | time to look at what is left |
@@ -15,6 +16,8 @@ import type { RunSummary } from "../batch/run-summary.js";
 export interface EndOfHunt {
   /** The runs get lengths with which they should have ended by this time. */
   readonly plannedMs: number;
+  /** The runs should have their verdicts by this time, which is later than planned only if the budget is too short for any run. */
+  readonly verdictMs: number;
   readonly interruptMs: number;
   readonly killMs: number;
 }
@@ -37,11 +40,9 @@ export function endOfHunt(budgetMs: number, shortestRunMs: number): EndOfHunt {
   const forFirstRunMs = shortestRunMs + (budgetMs < shortestRunMs ? maxLatenessOfOnlyRunMs : stages.lateRun.minMs);
   const interruptMs = Math.max(latestInterruptMs, forFirstRunMs);
 
-  return {
-    plannedMs: Math.min(budgetMs, interruptMs - lengthOf("lateRun")),
-    interruptMs,
-    killMs: interruptMs + lengthOf("cleanEnd"),
-  };
+  const verdictMs = interruptMs - lengthOf("lateRun");
+  const plannedMs = Math.min(budgetMs, verdictMs);
+  return { plannedMs, verdictMs, interruptMs, killMs: interruptMs + lengthOf("cleanEnd") };
 }
 
 /** A sound run may wait one recovery bound in its last trial, and another one at its end. */

@@ -1,7 +1,7 @@
 // Works out what a hunt on real nodes can choose from: the sizes of the cluster, the sets of workloads that can share
 // one, the families of faults that each workload allows at each size, and the highest speed. Every combination is
-// prepared once here, so one that the system refuses is dropped before it can cost a run. `rotation.ts` then takes
-// them in turn.
+// prepared once here, so one that the system refuses is dropped before it can cost a run. `scheduler.ts` then chooses
+// among them.
 import { defaultIsolation, isolationLevelNamed, implies } from "../../checker/index.js";
 import { hasOneNode, overheadMsOn, type System } from "../../cluster/index.js";
 import {
@@ -9,8 +9,9 @@ import {
   exploredFamilies,
   familiesOf as familiesOfTrial,
   isBackToBack,
-  isFavourite,
   trialsIn,
+  weightIn,
+  type FaultFamily,
 } from "../../nemesis/index.js";
 import { sourceOf, testOf, withParkedBugs, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
@@ -26,7 +27,7 @@ import {
 import { partsOf, weightsOf, formOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/header.js";
 import { traitsOf, type SystemTraits } from "../record/system-traits.js";
-import type { Choice, Family } from "./rotation.js";
+import type { Choice, FamilyTraits } from "./turns.js";
 import { codeUnderTest } from "../repro/code-under-test.js";
 
 /** The fields of a plan that change with the size of the cluster. An absent one keeps the value of the plan. */
@@ -51,13 +52,13 @@ export interface RealHunt {
   /** The options that the user has given, and that the hunt therefore leaves as they are. */
   readonly pinned: Readonly<Record<"workload" | "nemesis" | "speed" | "thresholds", boolean>>;
   /** The families of all choices. */
-  readonly families: readonly Family[];
+  readonly families: readonly FaultFamily[];
   /** The user's speed, or else the highest one that the system allows. */
   readonly speed: number;
   /** Whether the system has promised to be safe at that speed. If not, no violation counts there. */
   readonly isSpeedPromised: boolean;
-  /** The lengths of a run's load. All are equal if the hunt may not change it. */
-  readonly timeLimits: Readonly<Record<"minMs" | "defaultMs" | "maxMs" | "singleNodeMs", number>>;
+  /** The lengths of a run's load (`run-length.ts`). All are equal if the hunt may not change it. */
+  readonly timeLimits: Readonly<Record<"minMs" | "shortMs" | "longMs" | "maxMs" | "singleNodeMs", number>>;
   /** The system's own rate of operations, which no run exceeds. Null if the hunt may not change the rate. */
   readonly fullRatePerS: number | null;
   /** The system's own number of keys. Null if the hunt may not change it. */
@@ -72,9 +73,13 @@ export interface RealHunt {
  */
 const minTimeLimitMs = 20_000;
 /** In this time, a fast system gets through several trials of each of its run's families. */
-const usualTimeLimitMs = 100_000;
+const shortTimeLimitMs = 100_000;
+const longTimeLimitMs = 180_000;
 const singleNodeTimeLimitMs = 45_000;
-const maxTimeLimitMs = 180_000;
+/** The boot of a deployment costs as much as several trials, and a new cluster of it would hardly differ from the old one. */
+const timeLimitOfDeploymentMs = 600_000;
+/** A run may be this many times as long as usual, so that it fills the rest of its hunt. */
+const maxStretch = 1.5;
 /**
  * A run lasts this many election timeouts, so that a slow system gets through enough trials to pay for its boot. The last run
  * of a hunt may be shorter.
@@ -84,7 +89,7 @@ const electionTimeoutsPerRun = { min: 6, usual: 36 };
  * The limits of the load are at least these multiples of a cluster's boot and teardown. Where a boot takes minutes, so
  * does the return of a node, and a shorter run would not get through one trial.
  */
-const overheadsPerRun = { min: 1.5, usual: 3, max: 6 };
+const overheadsPerRun = { min: 1.5, short: 3, long: 4 };
 
 /** Each of the user's `options` holds for all runs. Throws what `minos run` would throw with them. */
 export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}): Promise<RealHunt> {
@@ -134,7 +139,8 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
   // Back-to-back trials begin whenever the system serves again, and so fit any time limit. Any others need the
   // limit for which they were scheduled, so the hunt must keep it.
   const fixedMs = options.time_limit_ms ?? (isBackToBack(plan.nemesis) ? null : plan.time_limit_ms);
-  if (fixedMs !== null) return { minMs: fixedMs, defaultMs: fixedMs, maxMs: fixedMs, singleNodeMs: fixedMs };
+  if (fixedMs !== null)
+    return { minMs: fixedMs, shortMs: fixedMs, longMs: fixedMs, maxMs: fixedMs, singleNodeMs: fixedMs };
 
   // The times of the prepared system are those of the plan's speed.
   const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
@@ -142,22 +148,29 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
     Math.min(maxMs, Math.round(count * electionTimeoutMs));
   const forWorkloadMs = workload.minTimeLimitMsOf?.(plan.workload.options) ?? 0;
   const overheadMs = overheadMsOn(prepared.on);
+  const isDeployment = sourceOf(plan).fixesNodes === true;
+  const longMs = Math.max(
+    isDeployment ? timeLimitOfDeploymentMs : longTimeLimitMs,
+    forWorkloadMs,
+    overheadsPerRun.long * overheadMs,
+  );
   return {
     minMs: Math.max(
       minTimeLimitMs,
-      forElectionsMs(electionTimeoutsPerRun.min, maxTimeLimitMs / 4),
+      forElectionsMs(electionTimeoutsPerRun.min, longTimeLimitMs / 4),
       Math.round(forWorkloadMs / 2),
       Math.round(overheadsPerRun.min * overheadMs),
     ),
-    defaultMs: Math.max(
-      usualTimeLimitMs,
-      forElectionsMs(electionTimeoutsPerRun.usual, maxTimeLimitMs),
+    shortMs: Math.max(
+      shortTimeLimitMs,
+      forElectionsMs(electionTimeoutsPerRun.usual, longTimeLimitMs),
       forWorkloadMs,
-      overheadsPerRun.usual * overheadMs,
+      overheadsPerRun.short * overheadMs,
     ),
-    maxMs: Math.max(maxTimeLimitMs, forWorkloadMs, overheadsPerRun.max * overheadMs),
+    longMs,
+    maxMs: maxStretch * longMs,
     // A single node has no elections to wait for, and few families.
-    singleNodeMs: Math.max(singleNodeTimeLimitMs, forWorkloadMs, overheadsPerRun.usual * overheadMs),
+    singleNodeMs: Math.max(singleNodeTimeLimitMs, forWorkloadMs, overheadsPerRun.short * overheadMs),
   };
 }
 
@@ -196,27 +209,16 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
   const familiesByWorkload = new Map(
     accepted.flatMap(([workload, families]) => partsOf(workload).map(({ name }) => [name, families] as const)),
   );
-  const choiceOf = (workload: Workload, ofSet: readonly OfferedFamily[]) => {
-    const isOfSet = ({ name }: Family): boolean => ofSet.some((family) => family.name === name);
+  const choiceOf = (workload: Workload, ofSet: readonly FaultFamily[]) => {
+    const isOfSet = ({ name }: FaultFamily): boolean => ofSet.some((family) => family.name === name);
     const pairsOf = ({ name }: Workload): readonly Pair[] =>
       (familiesByWorkload.get(name) ?? []).filter(isOfSet).map((family) => ({ workload: name, family: family.name }));
     const weights = weightsOf(partsOf(workload));
-    const workloadWeights = new Map(partsOf(workload).map(({ name }, index) => [name, weights[index] ?? 1]));
-    const favourites = ofSet.filter((family) => family.isFavourite === true).map(({ name }) => name);
-    const bestPairs = ofSet.flatMap(({ name: family, bestSeenBy = "" }) => {
-      const best = partsOf(workload).find(({ functions }) => functions.includes(bestSeenBy));
-      return best === undefined ? [] : { workload: best.name, family };
-    });
-    return {
-      size,
-      nodes,
-      weight,
-      workloadWeights,
-      favourites,
-      bestPairs,
-      pairs: partsOf(workload).flatMap(pairsOf),
-      families: ofSet,
-    };
+    // A run has room for several workloads, so only steep weights keep the first one in nearly all runs.
+    const workloadWeights = new Map(partsOf(workload).map(({ name }, index) => [name, (weights[index] ?? 1) ** 2]));
+    const familyTraits = new Map(ofSet.map((family) => [family.name, traitsOfFamily(family)]));
+    const pairs = partsOf(workload).flatMap(pairsOf);
+    return { size, nodes, weight, workloadWeights, familyTraits, pairs, families: ofSet };
   };
   const alone = (workload: Workload) => choiceOf(workload, familiesByWorkload.get(workload.name) ?? []);
 
@@ -230,13 +232,16 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
   return (await Promise.all(ofSets)).flat();
 }
 
-type OfferedFamily = Family & { readonly isFavourite?: boolean };
+function traitsOfFamily({ weight, slowsRun, interceptsFiles, beginsRun, endsRun }: FaultFamily): FamilyTraits {
+  const cost = slowsRun ? 2 : interceptsFiles ? 1 : 0;
+  return { weight, cost, ...(beginsRun && { place: "first" }), ...(endsRun && { place: "last" }) };
+}
 
-/** The families from which the hunt may choose for a test, or else those that the user's nemesis has. */
-async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly OfferedFamily[]> {
+/** The families from which the hunt may choose for a test, with their weights in it, or else those that the user's nemesis has. */
+async function familiesOf(test: PreparedTest, options: OptionValues): Promise<readonly FaultFamily[]> {
   if (options.nemesis === undefined) {
     const limits = await scheduleLimits(test);
-    return exploredFamilies(limits).map((family) => ({ ...family, isFavourite: isFavourite(family, limits) }));
+    return exploredFamilies(limits).map((family) => ({ ...family, weight: weightIn(family, limits) }));
   }
 
   const { nemesis } = test.plan;
@@ -274,13 +279,13 @@ export function workloadsSupportedBy(
 }
 
 /**
- * The share of the runs that each number of nodes gets. Five nodes let two fall behind at once, and a group of four can
+ * The share of the processor time that each number of nodes gets. Five nodes let two fall behind at once, and a group of four can
  * split in half. Systems often handle a single node with special code, and such a run is cheap.
  */
 const weightsBySize: ReadonlyMap<number, number> = new Map([
-  [5, 1.6],
-  [1, 1.5],
-  [4, 0.5],
+  [5, 2],
+  [1, 0.6],
+  [4, 0.4],
 ]);
 /** The system's default size gets this weight, on top of any that it has above. */
 const weightOfDefaultSize = 7;

@@ -44,10 +44,9 @@ import { confirmingRunsIn, otherFailuresIn, withTurn } from "./other-failures.js
 /**
  * The share of the machine's time that the repeats get. With half of it from the start, a hunt would miss bugs in releases that have
  * several, because a rare failure takes any number of repeats. One that comes in most repeats needs only about seven, so it
- * can have a larger share. Once each family has had a trial, the search mostly meets the same failures again. And while
- * every run ends in one and the same failure, it learns nothing.
+ * can have a larger share. Once each family has had a trial, the search mostly meets the same failures again.
  */
-const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterwards: 0.5, whileBlocked: 0.85 };
+const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterwards: 0.5 };
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
@@ -79,8 +78,6 @@ interface OpenFind {
   /** The folders that lead from the search's run to the repeat with the failure. Empty if the failure is that of the run. */
   readonly repeatFolders: readonly string[];
   readonly repeats: Experiments | undefined;
-  /** Whether the failure looks new, and experiments may confirm it within seconds (../repro/by-experiment.ts). */
-  readonly goesFirst: boolean;
 }
 
 export class Finisher implements WorkBesideRuns {
@@ -90,8 +87,6 @@ export class Finisher implements WorkBesideRuns {
   #repeatsOfTurn: Attempt[] | null = null;
   /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
   readonly #passedOver = new Set<string>();
-  /** Whether the experiments of a find that goes first are under way. */
-  #isHurrying = false;
   /** False once the repeats have ended for good, so that the search never waits for a turn that will not come. */
   #givesTurns = true;
 
@@ -102,15 +97,10 @@ export class Finisher implements WorkBesideRuns {
     const { workers } = options;
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
     const share = (): number => shareOfRepeats(record.tally, this.#repeatsOfTurn);
-    this.roomOfRuns = shared.join(() => 1 - share());
-    this.#roomOfRepeats = shared.join(share, () => this.#givesTurns && this.#needsMachine);
-  }
-
-  /** A run of the search may hold its place for minutes, so none starts while experiments wait for one. */
-  get #needsMachine(): boolean {
-    if (this.#isHurrying) return true;
-    if (searchShouldRest(this.record.tally, this.#repeatsOfTurn)) return this.#nextFind !== undefined;
-    return this.#repeatsOfTurn === null && this.#nextFind?.goesFirst === true;
+    const hasWork = (): boolean => this.#givesTurns && this.#nextFind !== undefined;
+    const needsAll = (): boolean => searchShouldRest(record.tally, this.#repeatsOfTurn) && hasWork();
+    this.roomOfRuns = shared.join({ share: () => 1 - share() });
+    this.#roomOfRepeats = shared.join({ share, hasWork, needsAll });
   }
 
   get #nextFind(): OpenFind | undefined {
@@ -176,10 +166,7 @@ export class Finisher implements WorkBesideRuns {
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
       const ofRuns = { ...limits, cutOff, executable, cluster, knownBugs };
 
-      this.#isHurrying = open.goesFirst;
-      const byExperiment = await confirmByExperiment(find, ofRuns).finally(() => {
-        this.#isHurrying = false;
-      });
+      const byExperiment = await confirmByExperiment(find, ofRuns);
       const confirmed = confirmingRunsIn(find, byExperiment);
       if (confirmed.length > 0) {
         const experiments = { ...noExperiments, ...repeats, turns };
@@ -247,10 +234,6 @@ export function shareOfRepeats(
   { endedRuns, possiblePairs }: Tally,
   repeatsOfTurn: readonly Pick<Attempt, "end">[] | null = null,
 ): number {
-  const [first, ...others] = endedRuns.map(({ result }) => (result.valid === false ? result.find : undefined));
-  const isBlocked = first !== undefined && others.length > 0 && others.every((find) => find === first);
-  if (isBlocked) return sharesOfRepeats.whileBlocked;
-
   // A turn without any result also gets the larger share, because several of its repeats may begin before the first one ends.
   const failed = repeatsOfTurn?.filter(({ end }) => end === "failed") ?? [];
   if (repeatsOfTurn !== null && failed.length >= repeatsOfTurn.length / 2) return sharesOfRepeats.whileMostFail;
@@ -313,10 +296,11 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
 
       const { run, directory, repeatFolders = [], repeats } = chosen;
       const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
+      // Experiments may confirm a new failure within seconds (../repro/by-experiment.ts).
       const goesFirst = areNew && turns === 0 && confirmerOf(decisiveFailureOf(chosen)) !== undefined;
       const rank = goesFirst ? -2 : countedTurns + Number(confirmedSymptoms.includes((subject ?? chosen).find));
       // Each step of shrinking waits for a failure, and one that the search has often met needs fewer repeats for that.
-      return { run, directory, repeatFolders, repeats, goesFirst, rank, cost: costOf(chosen) / sightings };
+      return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) / sightings };
     });
     return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
   };

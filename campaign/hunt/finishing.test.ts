@@ -766,20 +766,6 @@ test("the repeats get half of the machine only once each family has had a trial"
   expect(shares).toEqual([0.25, 0.5]);
 });
 
-test("the repeats get most of the machine while every run ends in the same failure", () => {
-  const sharesAfter = (classes: readonly string[]): number => {
-    const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
-    record.canTry([{ workload: "set", family: "churn" }]);
-    for (const [run, find] of classes.entries()) {
-      record.drew(run, { workload: "set", nemesis: "churn", settings: null, seed: run });
-      record.ended(run, resultOf(1, { find }), true);
-    }
-    return shareOfRepeats(record.tally);
-  };
-
-  expect([["loss"], ["loss", "loss"], ["loss", "loss", "crash"]].map(sharesAfter)).toEqual([0.25, 0.85, 0.25]);
-});
-
 test("the repeats of a find get half of the machine until most of them have missed its failure", () => {
   const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
   record.canTry([{ workload: "set", family: "churn" }]);

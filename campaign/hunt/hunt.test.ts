@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { adviceOf, unknownReason } from "../../checker/index.js";
 import { countTransitions } from "../../nemesis/index.js";
-import type { Reached } from "../../run/index.js";
-import type { RunSummary } from "../batch/run-summary.js";
+import type { PartOfHunt, Reached } from "../../run/index.js";
+import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
 import { timeIsUp } from "../record/state.js";
@@ -18,7 +18,7 @@ import { realHuntOf, type HuntChoice, type RealHunt } from "./choices.js";
 import { realHuntRunner } from "./runner.js";
 import "../../system/extension.js";
 
-const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
+const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"], keep_going: true });
 const ofStore = await realHuntOf({ on: "local", nodes: 3 });
 
 describe("the choices", () => {
@@ -88,9 +88,14 @@ const findAtSpeed =
   };
 
 /** Opens a session. `begin` returns what a run has got, and `make` also ends the run. */
-function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsFolder(), work), workers = 1) {
+function sessionOf(
+  hunt = smallHunt,
+  record: BatchRecord = newRecord(newResultsFolder(), work),
+  workers = 1,
+  untilMs = Infinity,
+) {
   const campaignRunner = { requestOf: () => ({ args: [] }), isFinal: () => true };
-  const runner = realHuntRunner(hunt, record, { runner: campaignRunner, workers, untilMs: Infinity });
+  const runner = realHuntRunner(hunt, record, { runner: campaignRunner, workers, untilMs });
   let nextRun = record.tally.runs;
 
   const begin = (leftMs = Infinity): Cell | null => {
@@ -106,7 +111,13 @@ function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsF
     record.ended(run, runner.collect?.(run, result) ?? result, true);
     return cell;
   };
-  return { record, begin, make, summary: () => summarise(record.tally, timeIsUp) };
+  /** Begins a run, and returns what the hunt tells it. */
+  const partOfNextRun = (): PartOfHunt => {
+    const request = runner.requestOf(nextRun, untilMs - performance.now());
+    nextRun += 1;
+    return JSON.parse(request !== null && "args" in request ? (request.args.at(-1) ?? "") : "") as PartOfHunt;
+  };
+  return { record, begin, make, partOfNextRun, summary: () => summarise(record.tally, timeIsUp) };
 }
 
 const terminalLinesOf = (summary: Summary, context?: SummaryContext): readonly string[] =>
@@ -141,114 +152,63 @@ describe("a run", () => {
     expect(familiesOf(second)[0]).toBe(familiesOf(first)[2]);
   });
 
-  /** A stale read of the workload `set` under the family `churn`. */
-  const staleReadInChurn = (cell: Cell): RunSummary => staleRead({ ...cell, nemesis: "recovery,churn,stale-leaders" });
-
   const failureIn =
-    (family: string, className: string) =>
+    (family: string, className: string, more: Partial<SeenViolation> = {}) =>
     (cell: Cell): RunSummary => {
       const result = staleRead({ ...cell, nemesis: family });
       return {
         ...result,
-        violations: (result.violations ?? []).map((violation) => ({ ...violation, class: className })),
+        violations: (result.violations ?? []).map((violation) => ({
+          ...violation,
+          class: className,
+          fingerprint: className,
+          ...more,
+        })),
       };
     };
 
-  test("goes on after violations once, with only the pair that has failed twice in the same way", () => {
+  const atSite = { window: { fromNs: 0, likelyNs: 0, toNs: 1, site: "at COMMIT" } };
+
+  test.each([
+    ["goes on after a violation that the hunt has seen", failureIn("churn", "missed event"), ["missed event"]],
+    ["never goes on after a loss of data, which would explain all that follows", failureIn("churn", "lost write"), []],
+    ["never goes on after a crash", failureIn("churn", "crash"), []],
+    ["ends at a flaw of an application, which may be another one", failureIn("churn", "duplicate effect", atSite), []],
+  ])("%s", (_, failure, foundBefore) => {
+    const { make, partOfNextRun } = sessionOf();
+
+    make(failure);
+
+    expect(partOfNextRun()).toEqual({ foundBefore });
+  });
+
+  test.each([
+    ["lacks a family that keeps ending runs", {}, false],
+    [
+      "has a family whose failures the runs have gone on after, because a rare bug may lie behind them",
+      { wasFoundBefore: true },
+      true,
+    ],
+  ] as const)("%s", (_, more, hasFamily) => {
     const { make, begin } = sessionOf();
-    const missedEvent = failureIn("churn", "missed event");
+    const inEachFamily = (cell: Cell): RunSummary => ({
+      ...failureIn("churn", "missed event", more)(cell),
+      reached: reachedBy({ ...cell, nemesis: null }, 9),
+      duration_ms: 10_000,
+    });
+    for (let run = 0; run < 30; run += 1) make(inEachFamily);
 
-    const cells = [make(missedEvent), make(missedEvent), begin(), begin()];
-
-    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue", undefined]);
-    expect(cells[2]).toMatchObject({ nemesis: "churn", workload: "set" });
+    expect(begin()?.nemesis?.includes("churn")).toBe(hasFamily);
   });
 
-  test("goes on after violations once, with the families that need a workload which has failed twice in the same way", () => {
-    const usual = choiceOf(3);
-    const choice = { ...usual, pairs: [...usual.pairs, { workload: "set", family: "compactions" }] };
-    const { make, begin } = sessionOf({ ...smallHunt, choices: [choice] });
-    const beforeFirstTrial = (cell: Cell): RunSummary => {
-      const result = failureIn("recovery", "early event")(cell);
-      return { ...result, violations: (result.violations ?? []).map(({ trial: _trial, ...violation }) => violation) };
-    };
+  test("avoids the thresholds that all runs with a frequent bug have had, every second time", () => {
+    const thresholds = { eager: [0, ...Array<number>(999).fill(1)], fixed: [7] } as const;
+    const system = { ...ofStore.prepared.system, thresholds };
+    const { make } = sessionOf({ ...smallHunt, prepared: { ...ofStore.prepared, system } });
 
-    const cells = [make(failureIn("churn", "early event")), make(beforeFirstTrial), begin(), begin()];
+    const cells = Array.from({ length: 6 }, () => make(failureIn("churn", "early event")));
 
-    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue", undefined]);
-    expect(cells[2]).toMatchObject({ nemesis: "compactions", workload: "set" });
-  });
-
-  test("goes on once more with other thresholds, if the frequent failure has spoiled the first such run too", () => {
-    const usual = choiceOf(3);
-    const choice = { ...usual, pairs: [...usual.pairs, { workload: "set", family: "compactions" }] };
-    const system = {
-      ...ofStore.prepared.system,
-      thresholds: { eager: [0, ...Array<number>(999).fill(1)], fixed: [7] },
-    } as const;
-    const { make } = sessionOf({ ...smallHunt, prepared: { ...ofStore.prepared, system }, choices: [choice] });
-    const beforeFirstTrial = (cell: Cell): RunSummary => {
-      const result = failureIn("recovery", "early event")(cell);
-      return { ...result, violations: (result.violations ?? []).map(({ trial: _trial, ...violation }) => violation) };
-    };
-
-    const cells = Array.from({ length: 6 }, () => make(beforeFirstTrial));
-
-    const continuing = cells.filter((cell) => cell.on_violation === "continue");
-    expect(continuing.map(({ nemesis, thresholds }) => [nemesis, thresholds])).toEqual([
-      ["compactions", undefined],
-      ["compactions", "eager=0"],
-    ]);
-  });
-
-  test("never goes on after a loss of data, which would explain all that follows", () => {
-    const { make } = sessionOf();
-    const lostWrite = failureIn("churn", "lost write");
-
-    const cells = [make(lostWrite), make(lostWrite), make(lostWrite)];
-
-    expect(cells.filter((cell) => cell.on_violation !== undefined)).toEqual([]);
-  });
-
-  test("still goes on if the loss was only an object's answer that the hunt had found before", () => {
-    const { make, begin } = sessionOf();
-    const window = { fromNs: 0, likelyNs: 0, toNs: 1, object: { model: "stream", writes: [], undoneWrites: 2 } };
-    const oldAnswer = {
-      class: "wrong answer",
-      checker: "c",
-      fingerprint: "f",
-      message: "",
-      window,
-      wasFoundBefore: true,
-    } as const;
-    const withOldAnswer = (cell: Cell): RunSummary => {
-      const result = failureIn("churn", "missed event")(cell);
-      return { ...result, violations: [...(result.violations ?? []), oldAnswer] };
-    };
-
-    const cells = [make(withOldAnswer), make(withOldAnswer), begin()];
-
-    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue"]);
-  });
-
-  test("never has both the family and the workload that have just failed for the fourth time", () => {
-    const { make } = sessionOf();
-    for (let failures = 0; failures < 3; failures += 1) make(staleReadInChurn);
-    const fourth = make(staleReadInChurn);
-
-    const later = [make(validAfter(3)), make(validAfter(3))];
-
-    const hasBoth = (cell: Cell) => cell.workload === "register,set" && familiesOf(cell).includes("churn");
-    expect([fourth, ...later].map(hasBoth)).toEqual([true, false, false]);
-  });
-
-  test("lacks the family of four violations if the user has pinned the workloads", () => {
-    const { make } = sessionOf({ ...smallHunt, pinned: { ...smallHunt.pinned, workload: true } });
-    for (let failures = 0; failures < 4; failures += 1) make(staleReadInChurn);
-
-    const later = [make(validAfter(3)), make(validAfter(3))];
-
-    expect(later.flatMap(familiesOf)).not.toContain("churn");
+    expect(cells.map((cell) => cell.thresholds ?? "")).toEqual(["", "", "", "eager=0", "", "eager=0"]);
   });
 
   test("leaves the options that the user has pinned to the user", () => {
@@ -271,24 +231,42 @@ describe("a run", () => {
     expect(sessionOf({ ...smallHunt, choices: [choiceOf(1)] }).begin()?.time_limit_ms).toBe(45_000);
   });
 
+  test("lives about three minutes, so that the runs divide the time of the hunt evenly", () => {
+    const lengthsMs = [Infinity, 600_000, 250_000].map((leftMs) => sessionOf().begin(leftMs)?.time_limit_ms);
+
+    expect(lengthsMs).toEqual([180_000, 189_000, 239_000]);
+  });
+
+  test.each([{ runs: 4 }, { keep_going: false }])("is shorter in a hunt with %o, which waits for its end", (ending) => {
+    const record = newRecord(newResultsFolder(), { ...work, ...ending });
+
+    expect(sessionOf(smallHunt, record).begin()?.time_limit_ms).toBe(100_000);
+  });
+
+  test("is told when its verdict is due", () => {
+    const { partOfNextRun } = sessionOf(smallHunt, undefined, 1, performance.now() + 600_000);
+
+    expect(partOfNextRun().endByUnixMs).toBe(Date.now() + 594_000);
+  });
+
   test("is shortened to the time that is left, and does not start if that is too short, unless it is the first", () => {
     const { begin, make } = sessionOf();
     const overheadMs = 10_000;
     const first = sessionOf().begin(1_000);
-    for (let run = 0; run < 2; run += 1) make(validAfter(3, { duration_ms: 100_000 + overheadMs }));
+    for (let run = 0; run < 2; run += 1) make(validAfter(3, { duration_ms: 180_000 + overheadMs }));
 
-    const cells = [first, begin(overheadMs + 25_000), begin(overheadMs + 19_000)];
+    const cells = [first, begin(overheadMs + 40_000), begin(overheadMs + 35_000)];
 
-    expect(cells.map((cell) => cell?.time_limit_ms)).toEqual([20_000, 25_000, undefined]);
+    expect(cells.map((cell) => cell?.time_limit_ms)).toEqual([20_000, 40_000, undefined]);
   });
 
   test("is longer after slow boots, and longer again after a run that was too small", () => {
     const { make } = sessionOf();
-    const slowBoot = (cell: Cell) => validAfter(3, { duration_ms: (cell.time_limit_ms ?? 0) + 35_000 })(cell);
+    const slowBoot = (cell: Cell) => validAfter(3, { duration_ms: (cell.time_limit_ms ?? 0) + 65_000 })(cell);
 
     const cells = [slowBoot, slowBoot, () => unknownFor("vacuous"), slowBoot].map((resultFor) => make(resultFor));
 
-    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([100_000, 100_000, 105_000, 157_000]);
+    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([180_000, 180_000, 195_000, 270_000]);
   });
 });
 
@@ -374,7 +352,10 @@ describe("a find at speed", () => {
     expect(summary().exit_code).toBe(2);
   });
 
-  const shortHunt = { ...smallHunt, timeLimits: { minMs: 9_000, defaultMs: 9_000, maxMs: 9_000, singleNodeMs: 9_000 } };
+  const shortHunt = {
+    ...smallHunt,
+    timeLimits: { minMs: 9_000, shortMs: 9_000, longMs: 9_000, maxMs: 9_000, singleNodeMs: 9_000 },
+  };
 
   test("gets one follow-up in which the system grows as old as it was, even beyond the time limit of a run", () => {
     const { make } = sessionOf(shortHunt);
@@ -546,7 +527,7 @@ describe("the summary", () => {
     const cell = make(staleRead);
 
     expect(summary().results[0]?.again).toBe(
-      `minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --keys 4 --rate 40 --time-limit 100s --seed 10 --on local`,
+      `minos run --workload register,set --nemesis ${cell.nemesis} --nodes 3 --speed 4 --keys 4 --rate 40 --time-limit 180s --seed 10 --on local`,
     );
   });
 

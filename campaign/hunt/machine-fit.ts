@@ -15,7 +15,7 @@ import { type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import { distributionOf } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
-import type { Turn } from "./rotation.js";
+import type { Turn } from "./turns.js";
 
 /** After a run in which the processors were less busy than this, the speed may rise again. */
 const relaxedBusyShare = 0.75;
@@ -58,8 +58,9 @@ export class MachineFit {
   }
 
   learnFrom(cell: Cell, result: RunSummary): void {
-    if (result.exit_code === exitCodes.valid)
-      this.#overheadsMs.push(Math.max(0, result.duration_ms - (cell.time_limit_ms ?? 0)));
+    // The end of the hunt may have ended the load before its time limit.
+    const loadMs = Math.min(cell.time_limit_ms ?? 0, result.sizes?.simulated_ms || Infinity);
+    if (result.exit_code === exitCodes.valid) this.#overheadsMs.push(Math.max(0, result.duration_ms - loadMs));
 
     const busyShare = result.machine?.busy_share ?? null;
     const hasTimeToSpare = busyShare !== null && busyShare < relaxedBusyShare;

@@ -2,21 +2,20 @@
 //
 // The hunt may begin with a run of experiments (`opening.ts`).
 //
-// In the search, a find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
-// may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
-// speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
-// where it has stopped.
+// In the search, a failure at a higher speed is first repeated at normal speed (`../summary/finds-at-speed.ts`). Any other run gets
+// the next turn of the scheduler (`scheduler.ts`), at the speed that suits the machine (`machine-fit.ts`). These decisions read only
+// the hunt's record, so a resumed hunt goes on where it has stopped.
 import { basename, join } from "node:path";
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
 import { workloadsOf } from "../../plan/index.js";
-import { exitCodes, minBackToBackRatePerS, thresholdsUnlike } from "../../run/index.js";
+import { exitCodes, minBackToBackRatePerS, type PartOfHunt } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
-import { isOnlySmall, labelOf, type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
+import { type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
 import { DiskLimit } from "../disk-limit.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../summary/finds-at-speed.js";
 import { runNameOf, type Cell } from "../record/header.js";
-import { originOf } from "../summary/origin.js";
+import { decisiveFailureOf, originOf } from "../summary/origin.js";
 import { triedPairsOf } from "../summary/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../course/session.js";
@@ -24,18 +23,14 @@ import type { DrawnRun, Tally } from "../record/tally.js";
 import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "../summary/failure-key.js";
-import { failureGroupsIn } from "./finisher.js";
-import { dueContinuingRuns } from "./frequent-failures.js";
+import { foundBeforeIn, thresholdsBehindFrequentBug } from "./found-before.js";
 import { MachineFit } from "./machine-fit.js";
 import { isOpening, openingCell, searchOf } from "./opening.js";
 import { avoidingParkedBugs } from "./parked-bugs.js";
-import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
+import { leastLoadMs, loadLengthMs, wholeSecondsOf, type TimeForRun } from "./run-length.js";
+import { nextTurn } from "./scheduler.js";
+import { familiesIn, pairsOf, workloadsIn, type EndedTurn, type Turn } from "./turns.js";
 
-/** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
-const loadPerOverhead = 3;
-/** A run whose families have less than this share of all weights is shorter in proportion, down to `minShareOfLength`. */
-const shareForFullLength = 0.25;
-const minShareOfLength = { usual: 0.4, withFavourite: 0.7 };
 /** Each key is read after each restart, so a run with several workloads gives each of them only this many. */
 const keysPerWorkload = 4;
 
@@ -51,8 +46,8 @@ export function realHuntRunner(
   const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
   /** The runs that this process has begun and that have not ended. */
   const underWay = new Map<number, Cell>();
-  /** True until this process has requested its first run of the search. */
-  let isFirst = true;
+  /** The time that was left when this process requested its first run of the search. Null until then. */
+  let searchMs: number | null = null;
   record.hasTraits(hunt.traits);
   // The pairs that are avoided count as possible, so that each summary lists them as untried.
   if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(wholeHunt.choices));
@@ -76,14 +71,11 @@ export function realHuntRunner(
     if (search === null) return null;
 
     const others = [...underWay.values()];
-    const next = { seed, underWay: others, machine };
-    const chosen =
-      followUpCell(search, tally, others) ?? continuingCell(search, tally, next) ?? rotatedCell(search, record, next);
-    const wantedMs = wantedLengthMs(search, tally, chosen, machine.overheadMs);
-    const fittedMs = fittedLengthMs(search, wantedMs, loadLeftMs, machine.overheadMs);
-    // A follow-up may need to be longer than any other run. Only the end of the hunt limits it.
-    const timeLimitMs = Math.max(fittedMs, Math.min(chosen.time_limit_ms ?? 0, wholeSecondsOf(loadLeftMs)));
-    return { ...chosen, time_limit_ms: timeLimitMs };
+    const time = { loadLeftMs, overheadMs: machine.overheadMs };
+    return (
+      followUpCell(search, tally, others, time) ??
+      scheduledCell(search, record, { seed, underWay: others, machine, time })
+    );
   };
 
   return {
@@ -96,20 +88,28 @@ export function realHuntRunner(
     requestOf(run, leftMs) {
       // The first run is made even if the time is short, so that no hunt ends without one. That also holds after an opening.
       const loadLeftMs = leftMs - reservedMs - machine.overheadMs;
-      if (loadLeftMs < hunt.timeLimits.minMs && !isFirst) return null;
+      if (searchMs !== null && loadLeftMs < leastLoadMs(hunt, searchMs)) return null;
 
       const seed = tally.cellOf(run).seed ?? run;
       const opening =
         underWay.size === 0 ? openingCell(hunt, record, { loadLeftMs, overheadMs: machine.overheadMs }) : null;
       const chosen = opening ?? cellOfSearch(seed, loadLeftMs);
       if (chosen === null) return null;
-      isFirst &&= opening !== null;
+      if (opening === null) searchMs ??= loadLeftMs;
 
       const cell = { ...chosen, ...loadOf(hunt, chosen), seed };
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
-      return request && { ...request, ...(cutOff && { cutOff }), ...(opening && { needsMachine: true }) };
+      if (request === null || !("args" in request)) return request;
+
+      // The opening divides its own time, and goes on after each of its failures anyway.
+      const part: PartOfHunt = {
+        ...(end && { endByUnixMs: Math.round(Date.now() + beganMs + end.verdictMs - performance.now()) }),
+        foundBefore: foundBeforeIn(tally.endedRuns),
+      };
+      const args = opening === null ? [...request.args, "--part-of-hunt", JSON.stringify(part)] : request.args;
+      return { ...request, args, ...(cutOff && { cutOff }), ...(opening && { needsMachine: true }) };
     },
 
     collect(run, summary) {
@@ -148,43 +148,6 @@ function withoutBlameForUsage({ error: _error, ...result }: RunSummary): RunSumm
   return { ...result, exit_code: exitCodes.unknown, valid: "unknown", summary, unknown };
 }
 
-const wholeSecondsOf = (ms: number): number => Math.floor(ms / 1000) * 1000;
-
-/** A run ends with the hunt if it would be too long, or if the time after it would be too short for another run. */
-function fittedLengthMs({ timeLimits }: RealHunt, wantedMs: number, leftMs: number, overheadMs: number): number {
-  const { minMs, maxMs } = timeLimits;
-  const hasSuccessor = leftMs - wantedMs >= minMs + overheadMs;
-  return hasSuccessor ? wantedMs : Math.min(maxMs, Math.max(minMs, wholeSecondsOf(leftMs)));
-}
-
-/** How long the load of a run should last, if the hunt has time enough. */
-function wantedLengthMs(
-  { timeLimits, families, choices }: RealHunt,
-  tally: Tally,
-  { nodes, nemesis, on_violation: onViolation }: Cell,
-  overheadMs: number,
-): number {
-  const allWeights = totalWeightOf(
-    families.map(({ name }) => name),
-    families,
-  );
-  const names = nemesis?.split(",") ?? [];
-  const first = names.find((name) => families.find((family) => family.name === name)?.opensEachRun !== true) ?? "";
-  const hasFavourite = choices.some((choice) => choice.nodes === nodes && choice.favourites?.includes(first));
-  // The run behind a frequent failure is the only one in which its family gets many trials, so it has the full length.
-  const hasFullLength = nemesis === null || onViolation === "continue";
-  const shareOfWeights = hasFullLength ? 1 : totalWeightOf(names, families) / allWeights;
-  const minShare = hasFavourite ? minShareOfLength.withFavourite : minShareOfLength.usual;
-  const shareOfLength = Math.min(1, Math.max(minShare, shareOfWeights / shareForFullLength));
-  const ownMs = Math.max(timeLimits.minMs, wholeSecondsOf(shareOfLength * timeLimits.defaultMs));
-
-  const usualMs = nodes === 1 ? timeLimits.singleNodeMs : Math.max(ownMs, wholeSecondsOf(loadPerOverhead * overheadMs));
-  // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
-  const tooSmall = tally.listed().filter((run) => isOnlySmall(tally.state(run).last ?? {})).length;
-  const longerMs = usualMs * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
-  return Math.min(timeLimits.maxMs, Math.max(usualMs, wholeSecondsOf(longerMs)));
-}
-
 /** The fields of a cell that make its load cheap, unless the user has chosen them. */
 function loadOf(
   { fullRatePerS, fullKeys, prepared }: RealHunt,
@@ -203,7 +166,8 @@ function loadOf(
 }
 
 /** The options of `minos run` for a turn. What the user has pinned is left to the user's own options. */
-function cellOfTurn({ pinned }: RealHunt, { size }: HuntChoice, { workloads, families }: Turn, speed: number): Cell {
+function cellOfTurn({ pinned }: RealHunt, { size }: HuntChoice, turn: Turn, speed: number): Cell {
+  const { workloads, families, lengthMs } = turn;
   const { concurrency, ...sizeOfAny } = size;
   return {
     ...sizeOfAny,
@@ -213,6 +177,7 @@ function cellOfTurn({ pinned }: RealHunt, { size }: HuntChoice, { workloads, fam
     speed,
     settings: null,
     seed: null,
+    time_limit_ms: lengthMs,
   };
 }
 
@@ -222,112 +187,51 @@ function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
   const pairs = pairsOf(choices.filter((choice) => choice.nodes === nodes));
   return {
     nodes,
-    lengthMs: cell.time_limit_ms,
-    workloads: workload?.split(",") ?? [...new Set(pairs.map((pair) => pair.workload))],
-    families: nemesis?.split(",") ?? [...new Set(pairs.map((pair) => pair.family))],
+    lengthMs: cell.time_limit_ms ?? prepared.plan.time_limit_ms,
+    workloads: workload?.split(",") ?? workloadsIn(pairs),
+    families: nemesis?.split(",") ?? familiesIn(pairs),
   };
 }
 
-/** The runs whose failure is a confirmed find, or a known bug that the user has accepted. */
-function explainedRunsIn(tally: Tally): readonly number[] {
-  return failureGroupsIn(tally).flatMap(({ subject, runs, doubtfulRuns }) =>
-    runs
-      .filter((run) => run.repeatFolders === undefined && !doubtfulRuns.includes(run))
-      .filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug")
-      .map(({ run }) => run),
-  );
+/** The end of a run counts for its last trial, so a family pays for the runs that it ends. */
+function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
+  const { reached, sizes, duration_ms: durationMs } = result;
+  const begun = reached?.trials ?? [];
+  const trials = begun.map((trial, index) => {
+    const endNs = begun[index + 1]?.begin_ns ?? Math.max(trial.begin_ns, durationMs * 1e6);
+    const { operations = (sizes?.operations ?? 0) / begun.length } = trial;
+    return { families: familiesOf(trial), lengthMs: (endNs - trial.begin_ns) / 1e6, operations };
+  });
+
+  const hasGoneOn = decisiveFailureOf(result)?.wasFoundBefore === true;
+  return { ...turnOfCell(hunt, cell), trials, blamed: hasGoneOn ? null : originOf(result) };
 }
-
-function endedTurnOf(hunt: RealHunt, { run, cell, result }: DrawnRun, explainedRuns: readonly number[]): EndedTurn {
-  // No run can do without what the user has pinned, so the other half of the pair takes all the blame.
-  const origin = originOf(result);
-  const blamed = origin && {
-    workload: hunt.pinned.workload ? null : origin.workload,
-    family: hunt.pinned.nemesis ? null : origin.family,
-  };
-
-  return {
-    ...turnOfCell(hunt, cell),
-    begunFamilies: result.reached?.trials.flatMap(familiesOf) ?? [],
-    triedPairs: triedPairsOf(result.reached),
-    spentMs: spentMsIn(result),
-    blamed,
-    isExplained: explainedRuns.includes(run),
-  };
-}
-
-/**
- * The time of each family in a run, or undefined if it had no trials. The end of a run counts for its last trial, so a family
- * pays for the runs that it ends.
- */
-function spentMsIn({ reached, duration_ms: durationMs }: RunSummary): EndedTurn["spentMs"] {
-  const trials = reached?.trials ?? [];
-  const spentMs = new Map<string, number>();
-
-  for (const [index, trial] of trials.entries()) {
-    const endNs = trials[index + 1]?.begin_ns ?? Math.max(trial.begin_ns, durationMs * 1e6);
-    const lengthMs = (endNs - trial.begin_ns) / 1e6;
-    for (const family of familiesOf(trial)) spentMs.set(family, (spentMs.get(family) ?? 0) + lengthMs);
-  }
-  return spentMs.size === 0 ? undefined : spentMs;
-}
-
-const runsOfSearch = ({ endedRuns }: Tally): readonly DrawnRun[] => endedRuns.filter((run) => !isOpening(run));
 
 interface NextRun {
   readonly seed: number;
   /** The cells of the other runs that this process has under way. */
   readonly underWay: readonly Cell[];
   readonly machine: MachineFit;
+  readonly time: TimeForRun;
 }
 
-function rotatedCell(
-  hunt: RealHunt,
-  { header, shard, tally }: BatchRecord,
-  { seed, underWay, machine }: NextRun,
-): Cell {
-  const explainedRuns = explainedRunsIn(tally);
-  const rotation = {
+function scheduledCell(hunt: RealHunt, { header, shard, tally }: BatchRecord, next: NextRun): Cell {
+  const { seed, underWay, machine, time } = next;
+  const ended = tally.endedRuns.filter((run) => !isOpening(run));
+  const search = {
     choices: hunt.choices,
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
-    ended: runsOfSearch(tally).map((run) => endedTurnOf(hunt, run, explainedRuns)),
+    ended: ended.map((run) => endedTurnOf(hunt, run)),
     underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
-    families: hunt.families,
+    isProven: tally.endedRuns.some(({ result }) => triedPairsOf(result.reached).length > 0),
+    overheadMs: time.overheadMs,
   };
-  const { choice, ...turn } = nextTurn(rotation, seed);
+  const { choice, ...turn } = nextTurn(search, seed, (nodes) => loadLengthMs(hunt, tally, nodes, time));
 
   const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
-  return cellOfTurn(hunt, choice, turn, speed);
-}
-
-/** The run that looks behind a frequent failure, on the most usual size that allows its pairs. Null if none is due. */
-function continuingCell(hunt: RealHunt, tally: Tally, { underWay, machine }: NextRun): Cell | null {
-  if (hunt.pinned.nemesis) return null;
-
-  for (const { workload, families, failedSeeds } of dueContinuingRuns(
-    runsOfSearch(tally),
-    underWay,
-    pairsOf(hunt.choices),
-  )) {
-    const possibleIn = ({ pairs }: HuntChoice): readonly string[] =>
-      families.filter((family) => pairs.some((pair) => pair.workload === workload && pair.family === family));
-    const choice = hunt.choices.find((candidate) => possibleIn(candidate).length > 0);
-    if (choice === undefined) continue;
-
-    const mayVary = failedSeeds !== undefined && !hunt.pinned.thresholds;
-    const thresholds = mayVary ? thresholdsUnlike(failedSeeds, hunt.prepared.system) : null;
-    if (failedSeeds !== undefined && thresholds === null) continue;
-
-    const turn = { nodes: choice.nodes, workloads: [workload], families: possibleIn(choice) };
-    const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
-    return {
-      ...cellOfTurn(hunt, choice, turn, speed),
-      on_violation: "continue",
-      ...(thresholds !== null && { thresholds }),
-    };
-  }
-  return null;
+  const thresholds = hunt.pinned.thresholds ? null : thresholdsBehindFrequentBug(ended, seed, hunt.prepared.system);
+  return { ...cellOfTurn(hunt, choice, turn, speed), ...(thresholds !== null && { thresholds }) };
 }
 
 /**
@@ -341,9 +245,10 @@ function needsNormalSpeed({ isSpeedPromised, pinned }: RealHunt, { counts, ended
 
 /**
  * The run that follows up the first find at speed that needs one, or null. It has the size of the run with the find,
- * and of its workloads and families only those in which the find showed. Its `time_limit_ms` is a minimum.
+ * and of its workloads and families only those in which the find showed.
  */
-function followUpCell(hunt: RealHunt, { endedRuns }: Tally, underWay: readonly Cell[]): Cell | null {
+function followUpCell(hunt: RealHunt, tally: Tally, underWay: readonly Cell[], time: TimeForRun): Cell | null {
+  const { endedRuns } = tally;
   const isUnderWay = ({ runs }: FindAtSpeed): boolean => underWay.some((cell) => cell.follows_up === runs[0]);
   const find = findsAtSpeed(endedRuns).find((candidate) => needsFollowUp(candidate) && !isUnderWay(candidate));
   const found = endedRuns.findLast(({ run }) => run + 1 === find?.runs[0]);
@@ -358,14 +263,13 @@ function followUpCell(hunt: RealHunt, { endedRuns }: Tally, underWay: readonly C
 
   // Some families need a certain workload beside the one that has shown the find, so that one may not suffice alone.
   const sufficesAlone = choice.pairs.some((pair) => pair.workload === workload && pair.family === family);
+  // A follow-up may need to be longer than any other run. Only the end of the hunt limits it.
+  const neededMs = find.has_lasted ? 0 : Math.min(find.needed_ms, wholeSecondsOf(time.loadLeftMs));
   const turn = {
     nodes,
     workloads: workload !== null && sufficesAlone && !hunt.pinned.workload ? [workload] : workloads,
     families: family === null ? families : [family],
+    lengthMs: Math.max(neededMs, Math.min(hunt.timeLimits.shortMs, loadLengthMs(hunt, tally, nodes, time))),
   };
-  return {
-    ...cellOfTurn(hunt, choice, turn, 1),
-    follows_up: found.run + 1,
-    ...(!find.has_lasted && { time_limit_ms: find.needed_ms }),
-  };
+  return { ...cellOfTurn(hunt, choice, turn, 1), follows_up: found.run + 1 };
 }

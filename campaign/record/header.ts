@@ -49,9 +49,9 @@ export const cellSchema = v.object({
   follows_up: v.exactOptional(runNumber),
   /** Set in the run with which such a hunt begins, alone on the machine (`../hunt/opening.ts`). */
   is_opening: v.exactOptional(v.literal(true)),
-  /** Set in a run of a hunt that looks behind a frequent failure, and so must not end at it. */
+  /** A stored hunt may have runs that have gone on after all of their violations. */
   on_violation: v.exactOptional(v.literal("continue")),
-  /** Set in such a run if it avoids the thresholds that all runs with that failure have had. */
+  /** Set in a run of a hunt that avoids the thresholds of a frequent bug (`../hunt/found-before.ts`). */
   thresholds: v.exactOptional(text),
 });
 

@@ -25,7 +25,7 @@ import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
 import { drawTrialLoad, suitsBursts } from "./trial-load.js";
 import { sparingInterceptor } from "./interceptor.js";
-import { favouriteFactor, isFavoured, isSingleNode } from "../families/common/favourites.js";
+import { isFavoured, isSingleNode, weightIn } from "../families/common/favourites.js";
 import { logUniform } from "../families/common/distributions.js";
 
 /** A plan keeps this much room for the faults of its last trials. */
@@ -196,7 +196,7 @@ class Rotation {
   }
 
   #weightOf(family: ChosenFamily): number {
-    return family.weight * (isFavoured(family, this.limits) ? favouriteFactor : 1);
+    return family.isRandomised === true ? weightIn(family, this.limits) : family.weight;
   }
 
   /**

@@ -65,6 +65,58 @@ test("a trial that the run does not take is left out", async () => {
   );
 });
 
+describe("a run whose verdict is due at some time", () => {
+  const trialOf = (forMs: number, more: Partial<Trial> = {}): Trial => ({
+    family: "a",
+    may_miss: true,
+    sequences: [{ steps: [{ kind: "pause", target: { by: "leader", group: 0 }, for_ms: forMs }] }],
+    ...more,
+  });
+
+  /** The trials that begin, if each fault takes 2 s longer than planned, and the checks take 5 s. The first begins at 3 s. */
+  async function begunAmong(trials: readonly Trial[], dueMs: number): Promise<readonly number[]> {
+    const { time } = setUp([]);
+    const base = loopOptions(time);
+    const begun: number[] = [];
+    const hooks: TrialHooks = {
+      untilServed: async () => true,
+      leftMs: () => dueMs - base.nowMs(),
+      beginTrial: ({ trial }) => void begun.push(trial),
+      endTrial: () => time.delay(5_000, never).then(() => true),
+    };
+    const carryOut: TrialLoopOptions["carryOut"] = ({ spec }) => time.delay(spec.for_ms + 2_000, never);
+
+    await time.drive(runTrials(numbered(trials), { ...base, hooks, carryOut, timeLimitMs: 600_000 }));
+    return begun;
+  }
+
+  test("begins no trial that it could not end, by the times of its earlier ones", async () => {
+    const trials = [1, 2, 3].map(() => trialOf(3_000));
+
+    expect([await begunAmong(trials, 38_000), await begunAmong(trials, 37_000)]).toEqual([
+      [1, 2, 3],
+      [1, 2],
+    ]);
+  });
+
+  test("takes a shorter trial in place of one that does not fit", async () => {
+    expect(await begunAmong([trialOf(3_000), trialOf(60_000), trialOf(3_000)], 40_000)).toEqual([1, 3]);
+  });
+
+  test("leaves time for its closing trial, and drops one that would not fit", async () => {
+    const endingWith = (forMs: number) => [trialOf(3_000), trialOf(3_000), trialOf(forMs, { required: true })];
+
+    expect([await begunAmong(endingWith(3_000), 30_000), await begunAmong(endingWith(60_000), 30_000)]).toEqual([
+      [1, 3],
+      [1, 2],
+    ]);
+  });
+
+  test("still carries out the trials without which it could have no verdict", async () => {
+    expect(await begunAmong([trialOf(3_000, { required: true }), trialOf(3_000)], 0)).toEqual([1]);
+  });
+});
+
 test("a background fault lasts through all faults of its trial, and ends before the last wait for service", async () => {
   expect(await storyOf([slowLink, pause("n4", 1), pause("n5", 1)])).toBe(
     "begin 1, 0 requested, 1 requested, 1 heal-requested, served, 2 requested, 2 heal-requested, 0 heal-requested, served, end 1",

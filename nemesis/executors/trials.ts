@@ -7,7 +7,8 @@
 // A trial usually begins when the checks of the one before it are done. So a system that recovers fast gets many
 // trials, and a slow one is not hit while it is still down. The list may be longer than the run, and the time limit
 // then drops the trials that are not `required`. A trial with a fixed time does not wait. It cuts the checks before it
-// short, and the verdict lists those as not tested.
+// short, and the verdict lists those as not tested. At the end of a hunt, a run also drops the trials that it could not end in
+// time (`trial-times.ts`).
 import type { TrialMark } from "../../history/index.js";
 import {
   beginsAtOnce,
@@ -23,6 +24,7 @@ import type { Backgrounds } from "./background.js";
 import { runConfirmedSequence, shareGroup, type ConfirmedSequenceOptions } from "./confirmed-sequence.js";
 import type { ExactSequences } from "./exact-sequence.js";
 import type { NumberedSequence, NumberedStep, NumberedTrial } from "./numbering.js";
+import { TrialTimes } from "./trial-times.js";
 
 /** The time that the checks after a trial have. */
 export interface TimeForChecks {
@@ -65,6 +67,8 @@ export interface TrialHooks {
   takesTrial?(trial: Trial, signal: AbortSignal): Promise<boolean>;
   /** Called before each trial that has no fixed time. A run that shares its machine may let the others go first. */
   untilMachineHasTime?(signal: AbortSignal): Promise<void>;
+  /** The time that is left for the trials and the final reads, if a hunt needs the run's verdict by some time. */
+  leftMs?(): number;
   /** Checks that the system works at all, when the first trial is due. Returns false if no fault shall begin. */
   beforeFirstTrial?(signal: AbortSignal): Promise<boolean>;
   /** Looks at the system once more when any other trial is due. Returns false if no further fault shall begin. */
@@ -128,12 +132,15 @@ interface EndedTrial {
 /** Carries out the trials in the order of their list, until the time is up or the system stops serving. */
 export async function runTrials(trials: readonly NumberedTrial[], options: TrialLoopOptions): Promise<void> {
   const { hooks, timeLimitMs, nowMs, sleepUntil, backgrounds, stopped } = options;
+  const times = new TrialTimes(() => hooks.leftMs?.() ?? Infinity);
+  const closing = closingTrialOf(trials);
   let previous: EndedTrial | null = null;
 
   for (const [position, current] of trials.entries()) {
     const { trial, mark } = current;
     const dueMs = dueMsOf(trial, previous, options);
     if (isDroppable(trial) && Math.max(nowMs(), dueMs) >= timeLimitMs) continue;
+    if (!endsInTime(trial, closing, times)) continue;
 
     if (hooks.takesTrial !== undefined && !(await hooks.takesTrial(trial, stopped))) continue;
 
@@ -152,7 +159,7 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
 
     hooks.beginTrial?.(mark, trial.load ?? "steady");
     try {
-      if (!(await injectFaults(current, options))) return;
+      if (!(await injectFaults(current, options, times))) return;
     } finally {
       await backgrounds.endAll();
     }
@@ -161,11 +168,28 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
     const next = trials[position + 1]?.trial;
     const deadlineMs = next?.at_ms === undefined ? null : dueMsOf(next, previous, options);
     if (!(await recoverAndCheck(mark, deadlineMs, options))) return;
+    times.addChecks(nowMs() - previous.endedMs);
     previous = { trial, endedMs: previous.endedMs, checkedMs: nowMs() };
   }
 }
 
 const isDroppable = (trial: Trial): boolean => trial.required !== true && trial.at_ms === undefined;
+
+/** The trial that a search has drawn for the end of its run, such as one that damages a disk for good. */
+function closingTrialOf(trials: readonly NumberedTrial[]): Trial | null {
+  const [beforeLast, last] = trials.slice(-2).map(({ trial }) => trial);
+  const followsOpenTrials = beforeLast !== undefined && isDroppable(beforeLast);
+  return followsOpenTrials && last?.required === true && last.may_miss === true ? last : null;
+}
+
+/** A trial that the run needs for its verdict takes place in any case. The others leave time for the closing one. */
+function endsInTime(trial: Trial, closing: Trial | null, times: TrialTimes): boolean {
+  if (trial === closing) return times.hasTimeFor(trial.sequences);
+  if (!isDroppable(trial)) return true;
+
+  const later = closing !== null && times.hasTimeFor(closing.sequences) ? [closing.sequences] : [];
+  return times.hasTimeFor(trial.sequences, ...later);
+}
 
 /**
  * The earliest start of a trial. A fault lasts for its time only once it is confirmed, so a trial often ends later than
@@ -193,7 +217,8 @@ function dueMsOf(trial: Trial, previous: EndedTrial | null, { gapMs, groupsOf }:
 }
 
 /** Carries out the background and the sequences of a trial. Returns false if no further fault shall begin. */
-async function injectFaults({ trial, background, sequences }: NumberedTrial, options: TrialLoopOptions) {
+async function injectFaults(current: NumberedTrial, options: TrialLoopOptions, times: TrialTimes) {
+  const { trial, background, sequences } = current;
   const { hooks, timeLimitMs, nowMs, sleepUntil, stopped } = options;
   const overtimeMs = Math.min(maxOvertime.ms, maxOvertime.shareOfLimit * timeLimitMs);
   const isTimeUp = (): boolean => isDroppable(trial) && nowMs() >= timeLimitMs + overtimeMs;
@@ -202,7 +227,9 @@ async function injectFaults({ trial, background, sequences }: NumberedTrial, opt
   await sleepUntil(nowMs() + Math.max(0, ...background.map(({ spec }) => spec.for_ms)));
 
   for (const [position, { sequence, steps }] of sequences.entries()) {
-    if (isTimeUp()) break;
+    if (isTimeUp() || (position > 0 && isDroppable(trial) && !times.hasTimeFor([sequence]))) break;
+
+    const beganMs = nowMs();
     if (position > 0 && !(await untilServedBetweenSequences(options))) return false;
 
     await sleepUntil(Math.max(sequence.not_before_ms ?? 0, nowMs() + (sequence.quiet_before_ms ?? 0)));
@@ -216,14 +243,18 @@ async function injectFaults({ trial, background, sequences }: NumberedTrial, opt
     if (sequence.exact === true) await options.exactSequences.carryOut(steps, isTimeUp);
     else await carryOutConfirmed({ sequence, steps }, options);
 
-    if (!sequence.steps.some((step) => step.stops_load === true)) continue;
-
-    // No system has to finish its work under a background fault. Work that is left undone ends the faults of the trial,
-    // and the checks after it then end the run.
-    await options.backgrounds.endAll();
-    if ((await hooks.untilWorkIsDone?.(stopped)) === false) break;
+    // Work that is left undone ends the faults of the trial, and the checks after it then end the run.
+    const isWorkDone = !sequence.steps.some((step) => step.stops_load === true) || (await untilWorkIsDone(options));
+    times.addSequence(sequence, nowMs() - beganMs);
+    if (!isWorkDone) break;
   }
   return true;
+}
+
+/** No system has to finish its work under a background fault, so those end first. */
+async function untilWorkIsDone({ hooks, backgrounds, stopped }: TrialLoopOptions): Promise<boolean> {
+  await backgrounds.endAll();
+  return (await hooks.untilWorkIsDone?.(stopped)) !== false;
 }
 
 /**

@@ -63,7 +63,6 @@ const standardFamilies: readonly Family[] = [
     weight: 6,
     awaitsElections: true,
     interceptsFiles: true,
-    bestSeenBy: "lease-acquire",
     drawsPerTrial: 2,
     draw: stalledLeader,
   },

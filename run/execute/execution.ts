@@ -60,6 +60,7 @@ import { WithheldCalls } from "./load/withheld-calls.js";
 import { Bursts } from "./load/bursts.js";
 import { limitEndAfterViolation } from "./end-after-violation.js";
 import { Observers } from "./observers.js";
+import type { PartOfHunt } from "../run-options.js";
 import type { SharedStates } from "./observer.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
@@ -70,6 +71,7 @@ export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMe
   readonly sharedStates?: SharedStates | null;
   /** On a violation, freeze all nodes for this long. Default: do not freeze. */
   readonly freezeForMs?: number | null;
+  readonly partOfHunt?: PartOfHunt;
   /** Check the history during the run, and end the run at a violation. Default: true. */
   readonly live?: boolean;
 }
@@ -112,6 +114,8 @@ export class Execution {
   #heal: HealReport | null = null;
   /** The first violation that a check has seen while the run went on. */
   #seenLive: Violation | null = null;
+  /** The first violation after which the run has gone on, because its hunt had found it before. */
+  #goneOnAfter: Violation | null = null;
   /** The clients of the keys that are written only once (written-once.ts), if the run has such keys. */
   #writtenOnce: WrittenOnce | undefined;
   /** The checks between the trials, if the run has trials. */
@@ -230,7 +234,7 @@ export class Execution {
       platform: this.cluster.platform && { hasOperator: this.cluster.platform.hasOperator },
       untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
       observedPoints: executor?.checker?.observedPoints?.() ?? [],
-      seenLive: this.#seenLive,
+      seenLive: this.#seenLive ?? this.#goneOnAfter,
       cutShort: recording.brokenOff,
       endedByViolation: recording.endedByViolation,
       diskFull: recording.diskFull,
@@ -515,8 +519,16 @@ export class Execution {
   /** Records the first violation that a check sees during the run, and begins to end the run. */
   #onViolation(violation: Violation, driver: Driver): void {
     if (this.#seenLive !== null) return;
+    const { key, message, fingerprint } = violation;
+
+    const { foundBefore = [] } = this.input.partOfHunt ?? {};
+    if (foundBefore.includes(fingerprint) && this.#freeze === null) {
+      if (this.#goneOnAfter !== null) return;
+      this.#goneOnAfter = violation;
+      const detail = { key, message, found_before: foundBefore };
+      return this.#recording.record({ type: "runner", what: "live-violation", detail });
+    }
     this.#seenLive = violation;
-    const { key, message } = violation;
 
     // The result tells the violation better, and a further note says that the run ends.
     noteRoutine(this.input.observer, `a violation was seen: ${message}`);
@@ -618,6 +630,10 @@ export class Execution {
       // on which a workload with a fixed script of operations may depend.
       ...(minInFlight === undefined && minCalled === 0 ? {} : { load }),
     };
-    return chooseExecutor(plan.nemesis, { ...options, hooks }, this.cluster);
+    const { endByUnixMs = Infinity } = this.input.partOfHunt ?? {};
+    // The teardown and the verdict are about as slow as the boot.
+    const leftMs = (): number => endByUnixMs - Date.now() - this.#bootMs;
+    const ofHunt = endByUnixMs === Infinity ? {} : { leftMs };
+    return chooseExecutor(plan.nemesis, { ...options, hooks: { ...hooks, ...ofHunt } }, this.cluster);
   }
 }

@@ -30,6 +30,8 @@ export interface Reached {
     readonly family: string;
     readonly begin_ns: TimeNs;
     readonly confirmed: boolean;
+    /** How many operations were called from its beginning to that of the next trial. A stored record may lack this. */
+    readonly operations?: number;
     /** What the trial has done: the kinds of its confirmed faults, its transitions and its bites (bites.ts). */
     readonly effects?: readonly string[];
     /** The checks that have looked after the trial (looks.ts). */
@@ -101,6 +103,7 @@ export function reachedBy(judged: LookInput & { readonly verdict: Verdict }, wor
     family,
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0 && !uncheckedTrials.includes(trial),
+    operations: history.calledBy(begun[index + 1]?.beginNs ?? history.endNs) - history.calledBy(beginNs),
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
     looks: looksAfterTrial(judged, trial),
     ...(shedTrials.includes(trial) && { shed_load: true as const }),

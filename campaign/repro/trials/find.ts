@@ -120,9 +120,14 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
   const { trial, window } = matching[0] ?? {};
   const { system_version: version, settings } = prepared.plan;
   const code = await codeUnderTest([prepared.plan]);
+  // The run has gone on after a frequent violation, which would end each repeat before this failure.
+  const isBehindOthers = violations.some(
+    ({ wasFoundBefore, window: where }) =>
+      wasFoundBefore && !matching[0]?.wasFoundBefore && where?.object === undefined,
+  );
   return {
     folder: directory.path,
-    plan,
+    plan: isBehindOthers ? { ...plan, on_violation: "continue" } : plan,
     summary,
     signature,
     symptom: symptomOf(matching[0] ?? { class: "violation" }),

@@ -120,11 +120,11 @@ function killedOperator(context: TrialContext): readonly Sequence[] {
 }
 
 /** Kubernetes acts at its own times, which no burst around a step would meet. So these families need a steady load. */
-const ofPods = { needsPlatform: true, favouriteOf: ["platform"], hasLongTrials: true, needsSteadyLoad: true } as const;
+const ofPods = { needsPlatform: true, favouriteOf: ["platform"], needsSteadyLoad: true } as const;
 
 export const families: readonly Family[] = [
   { name: "lost-machines", weight: 16, ...ofPods, needsConsent: true, draw: lostMachine },
-  { name: "killed-operators", weight: 8, ...ofPods, needsConsent: true, draw: killedOperator },
+  { name: "killed-operators", weight: 16, ...ofPods, needsConsent: true, draw: killedOperator },
   { name: "replaced-pods", weight: 12, ...ofPods, draw: replacedPods },
   { name: "cut-off-pods", weight: 10, ...ofPods, draw: cutOffPods },
 ];

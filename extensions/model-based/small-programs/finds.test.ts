@@ -81,15 +81,15 @@ test("wrong answers that look alike are one find if their programs are the same,
   expect(open()).toEqual([]);
 });
 
-test("the first wrong answer goes before the search, and a later one is doubtful until it has had its own turn", () => {
+test("the first wrong answer gets the first turn, and a later one is doubtful until it has had its own turn", () => {
   const { confirm, finds, open } = huntWithWrongAnswers(2);
   const atFirst = open();
 
   confirm(0, "first");
 
-  expect(atFirst).toMatchObject([{ run: 0, goesFirst: true }]);
+  expect(atFirst).toMatchObject([{ run: 0 }]);
   expect(finds()).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
-  expect(open()).toMatchObject([{ run: 1, goesFirst: false }]);
+  expect(open()).toMatchObject([{ run: 1 }]);
 });
 
 test("the programs of further wrong answers are finds too, and do not explain the failure of their run", () => {

@@ -31,7 +31,7 @@ export interface TrialContext {
 export interface FaultFamily {
   /** The name that `--nemesis` takes. No preset and no kind of fault may have it. */
   readonly name: string;
-  /** The family's share of the time, relative to the others, once each has had its first trial. */
+  /** The family's share of the time, relative to the others. */
   readonly weight: number;
   /**
    * The family makes its whole run slower, because each node needs a loop disk or a traced clock, or each client a
@@ -45,15 +45,6 @@ export interface FaultFamily {
   readonly interceptsFiles?: true;
   /** The sorts of clusters that are at their weakest under this family (`favourites.ts`). */
   readonly favouriteOf?: readonly ClusterTrait[];
-  /** The function of a client that shows this family's bugs best. A hunt adds a workload with it to the family's runs. */
-  readonly bestSeenBy?: string;
-  /** One trial takes much of a run. As a favourite, the family therefore leaves every other run to the rest. */
-  readonly hasLongTrials?: true;
-  /**
-   * Only applications can take the family, and no other one can show its bugs. A hunt of minutes gives an application only
-   * a few trials, so its first runs begin with this one.
-   */
-  readonly opensHunt?: true;
   /**
    * The family makes experiments that confirm their own failures, and needs a quiet system and machine for that. So a hunt
    * gives it the first run, with no other family in it and no other run beside it, and then leaves it out.
@@ -61,30 +52,24 @@ export interface FaultFamily {
   readonly precedesSearch?: true;
   /** The families whose faults are among those experiments. They wait if the experiments have found a bug, because they would end at it. */
   readonly standsFor?: readonly string[];
-  /**
-   * Only one workload can take the family, and it aims at the very promise of that workload. So each run of `explore` begins
-   * with it, and so does each run of a hunt until the family has led to a failure.
-   */
-  readonly opensEachRun?: true;
-  /** A run without this opening family comes to no verdict. So it joins any other families unasked, and is never avoided. */
+  /** A run without the family comes to no verdict. So it joins any other families unasked, and is never avoided. */
   readonly isNeededForVerdict?: true;
-  /** The family needs a consent of the user, who then expects to see it. So a hunt tries it before other favourites. */
-  readonly needsConsent?: true;
   /**
    * The family gets one trial, which is the last of its run: its damage lasts, or a later fault would repair it. That
    * trial comes even after the time limit.
    */
   readonly endsRun?: true;
-  /**
-   * The family needs a new cluster, so it gets one trial, which is the first of its run. A hunt adds it to every second
-   * run, whatever the other families are.
-   */
+  /** The family needs a new cluster, so it gets one trial, which is the first of its run. */
   readonly beginsRun?: true;
 }
 
 export interface Family extends FaultFamily {
   /** The family before which that of an extension stands in the table. Default: it comes last. */
   readonly comesBefore?: string;
+  /** Only one workload can take the family, and it aims at the very promise of that workload. So `explore` begins with it. */
+  readonly opensEachRun?: true;
+  /** The family needs a consent of the user, who then expects to see it. So `explore` tries it early. */
+  readonly needsConsent?: true;
   /** One trial takes the whole time of its run, and needs an undisturbed system. So it gets no background, and `explore` leaves it out. */
   readonly fillsRun?: true;
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */

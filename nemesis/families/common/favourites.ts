@@ -1,12 +1,12 @@
-// Some clusters are at their weakest under a few families, which are called their *favourites*. A hunt begins each run
-// of such a cluster with them, and gives them more of its time. Otherwise a costly cluster of five nodes, for example,
-// would mostly get trials that three nodes can take as well.
+// Some clusters are at their weakest under a few families, which are called their *favourites*. A hunt gives them more
+// of its time in such a cluster. Otherwise a costly cluster of five nodes, for example, would mostly get trials that three
+// nodes can take as well.
 import type { ScheduleLimits } from "../../check-schedule.js";
 
 /** A group with this many members still has a majority while two of them are out. */
 const minLargeGroup = 5;
 /** A favourite has this many times its usual weight. */
-export const favouriteFactor = 4;
+const favouriteFactor = 4;
 
 /**
  * Whether a client of the user's talks to a released server of somebody else. The client's library is then the part
@@ -39,10 +39,16 @@ const clusterTraits = {
 
 export type ClusterTrait = keyof typeof clusterTraits;
 
-export const isFavourite = (
+const isFavourite = (
   { favouriteOf = [] }: { readonly favouriteOf?: readonly ClusterTrait[] },
   limits: ScheduleLimits,
 ): boolean => favouriteOf.some((trait) => clusterTraits[trait](limits));
+
+/** The weight that a hunt gives a family in this cluster. */
+export const weightIn = (
+  family: Parameters<typeof isFavourite>[0] & { readonly weight: number },
+  limits: ScheduleLimits,
+): number => family.weight * (isFavourite(family, limits) ? favouriteFactor : 1);
 
 /** Whether a run gives a family more time. A preset with a fixed order keeps its own weights. */
 export const isFavoured = (
