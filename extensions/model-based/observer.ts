@@ -15,6 +15,7 @@ import { WriterClients } from "./clients.js";
 import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js";
 import { FaultsSeen } from "./faults-seen.js";
 import type { ObjectModel } from "./model.js";
+import { Pace } from "./pace.js";
 import { maxOperations, Program, type AuditResult } from "./program.js";
 import { observeReplays } from "./small-programs/observer.js";
 import { modelsOf, withOnlyWrites } from "./system.js";
@@ -25,6 +26,8 @@ import { workloadName } from "./workload.js";
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
 const idleEveryMs = 3_000;
+/** While answers are costly, a busy writer looks this often whether they have become cheap. */
+const lookAtPaceEveryMs = 1_000;
 /** Faults that reach the same stage within this time share one burst. */
 const sameMomentNs = 200e6;
 
@@ -80,7 +83,9 @@ class ModelObserver implements Observer {
   }
 
   #createPrograms(model: ObjectModel, tally: ModelTally): readonly Program[] {
-    const { test, recording } = this.run;
+    const { test, cluster, recording } = this.run;
+    // A system that is built to replicate takes each write through its log, even on a single node.
+    const pace = new Pace(Math.max(cluster.nodes.length, test.system.defaults?.nodes ?? 1));
     let keyCount = 0;
     const newKey = (): string => {
       keyCount += 1;
@@ -95,7 +100,14 @@ class ModelObserver implements Observer {
         model,
         tally,
         newKey,
-        invoke: clients.invoke,
+        pace,
+        invoke: async (node, request, sender) => {
+          const calledNs = recording.nowNs();
+          const reply = await clients.invoke(node, request, sender);
+          const isWrite = model.operations[request.function]?.kind === "write";
+          if (isWrite && reply.outcome === "ok") pace.noteWrite((recording.nowNs() - calledNs) / 1e6);
+          return reply;
+        },
         random: createRandom(test.plan.seed, `writer ${writer} of ${model.name}`),
         faultsSeen: this.#faultsSeen,
         nowNs: () => recording.nowNs(),
@@ -114,6 +126,9 @@ class ModelObserver implements Observer {
 
     this.#burst(maxOperations.ofSeries);
     void this.#keepBusy();
+    // The objects of busy writers are soon replaced. The other writers keep theirs, for the bugs that need many faults.
+    for (const programs of Map.groupBy(this.#programs, ({ site }) => site.model).values())
+      for (const program of programs.filter((_, writer) => writer % 2 === 1)) void this.#keepUp(program);
   }
 
   see(event: HistoryEvent): void {
@@ -229,6 +244,11 @@ class ModelObserver implements Observer {
       this.#burst(1);
       await this.run.runtime.delay(idleEveryMs, signal);
     }
+  }
+
+  async #keepUp(program: Program): Promise<void> {
+    const { signal } = this.#loadOver;
+    while (!signal.aborted) await this.run.runtime.delay(program.keepUp() ?? lookAtPaceEveryMs, signal);
   }
 
   /**

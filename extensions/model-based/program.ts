@@ -10,6 +10,7 @@ import { messageOf } from "../../common/index.js";
 import { audit, type Gap } from "./audit.js";
 import type { CalmPeriod } from "./calm-period.js";
 import { drawProbe, drawRequest, drawWeights, type Weights } from "./draws.js";
+import type { Pace } from "./pace.js";
 import { TooManyStates } from "./possibilities.js";
 import { isAnswered, TrackedObject, type ObjectSite } from "./tracked-object.js";
 import { untilAnswered } from "./until-answered.js";
@@ -21,6 +22,8 @@ export interface ProgramSite extends ObjectSite {
   readonly reachableNodes: () => readonly NodeName[];
   /** Whether the other nodes refuse all operations, so that a burst is best sent where the last answer came from. */
   readonly onlyLeaderServes: boolean;
+  /** All writers of a model share one pace. */
+  readonly pace: Pace;
 }
 
 /** The most operations of a burst, and of a series between two trials. */
@@ -34,6 +37,11 @@ const maxOperationsOfObject = 5_000;
  * (possible-states.ts). After an incomplete audit it stays longer, because one of its replicas may be stuck.
  */
 const maxUnseenWrites = { afterCompleteAudit: 2, otherwise: 4 };
+/**
+ * A busy writer (pace.ts) slows down when its object has had `limit` operations, so that a wrong answer is stored with all
+ * that led to it. Beyond `forRenewal`, the next complete audit replaces the object.
+ */
+const operationsOfBusyObject = { limit: 1_500, forRenewal: 500 };
 const chanceOfNewWeights = 0.25;
 /** A burst goes through a node at which something has just changed with this chance, and otherwise through any. */
 const chanceOfConcernedNode = 0.6;
@@ -63,6 +71,8 @@ export class Program {
   /** The burst that is under way. */
   #burst: Promise<unknown> | null = null;
   #takesBursts = true;
+  /** The latest object that `keepUp` has sent operations to. */
+  #busyObject: TrackedObject | null = null;
 
   constructor(readonly site: ProgramSite) {
     this.#weights = drawWeights(site.model, site.random);
@@ -84,6 +94,19 @@ export class Program {
     this.#burst ??= this.#guarded(() => this.#sendBurst()).finally(() => {
       this.#burst = null;
     });
+  }
+
+  /** Sends a further burst if answers are cheap. Returns the time until the next is due, or null if they are costly. */
+  keepUp(): number | null {
+    const { msPerOperation } = this.site.pace;
+    if (msPerOperation === null) return null;
+
+    const object = this.#object;
+    if (object !== null && !this.#isInDoubt && object.journal.length < operationsOfBusyObject.limit) {
+      this.#busyObject = object;
+      this.burst(maxOperations.ofBurst);
+    }
+    return maxOperations.ofBurst * msPerOperation;
   }
 
   /** After the last audit of a run, no other can make up for a gap. */
@@ -110,7 +133,8 @@ export class Program {
 
     const isOld = this.#object !== null && isTooOld(this.#object, gap === null);
     const isOver = this.#object?.isOver === true;
-    if (isOld || isOver) {
+    const isFull = gap === null && this.#isFull();
+    if (isOld || isFull || isOver) {
       this.#object = null;
       this.#currentObject().settle();
     }
@@ -137,6 +161,11 @@ export class Program {
       }
       this.#isInDoubt = false;
     });
+  }
+
+  #isFull(): boolean {
+    const object = this.#object;
+    return object === this.#busyObject && (object?.journal.length ?? 0) > operationsOfBusyObject.forRenewal;
   }
 
   /** An object that is over stays until the next audit, which tells of it. */

@@ -27,7 +27,6 @@ export const listOperations = {
 export const listModel: ObjectModel<List> = { name: "list", objects: 1, initial: [], operations: listOperations };
 
 export const boundMs = 10_000;
-const nodes = nodeNames(3);
 
 /** Answers in place of the correct system, or returns undefined to leave the request to it. */
 export type Flaw = (request: ClientRequest, node: string, list: number[]) => ClientAnswer | undefined;
@@ -38,14 +37,17 @@ function delay(ms: number, signal: AbortSignal): Promise<void> {
 
 export function beginRun(
   changes: Partial<ObjectModel<List>> = {},
-  { onlyLeaderServes = false, electionTimeoutMs = 0, seed = 1 } = {},
+  { onlyLeaderServes = false, electionTimeoutMs = 0, seed = 1, nodeCount = 3 } = {},
 ) {
+  const nodes = nodeNames(nodeCount);
   const lists = new Map<JsonValue, number[]>();
   const events: HistoryEvent[] = [];
   const world = {
     flaw: (() => undefined) as Flaw,
     groups: [{ group: 0, members: nodes }],
     paused: null as "all" | null,
+    /** How long each answer takes. */
+    latencyMs: 0,
     requests: [] as ClientRequest[],
     /** What the earlier runs of a hunt have passed on. */
     sharedStates: new Map<string, number>(),
@@ -66,7 +68,10 @@ export function beginRun(
   }
 
   const connect = async (node: string) => ({
-    invoke: async (request: ClientRequest) => answer(request, node),
+    async invoke(request: ClientRequest) {
+      if (world.latencyMs > 0) await delay(world.latencyMs, signal);
+      return answer(request, node);
+    },
     close: () => undefined,
   });
   const zeroMs = performance.now();
@@ -85,6 +90,7 @@ export function beginRun(
     functions: Object.keys(changes.operations ?? listOperations),
     connect,
     onlyLeaderServes,
+    defaults: { nodes: nodeCount },
     timing: { electionTimeoutMs },
   };
   const system = withObjectModels(described, [{ ...listModel, ...changes }]);
