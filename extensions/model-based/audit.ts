@@ -188,22 +188,29 @@ async function judgeReplicas(
 
   const staysWrong = ({ read, standsStill }: OpenReplica): boolean => standsStill === true && read.outcome === "ok";
   // If a replica shows a late write, the others may be those that lag, and their answers cannot tell.
-  const hidesItsLag = ({ read }: OpenReplica): boolean =>
+  const hidesItsLag = async ({ read }: OpenReplica): Promise<boolean> =>
     read.outcome === "ok" &&
     (operationOf(model, read).hasCaughtUp === undefined || object.possible.isExplainedByLateWrite(read, read.seen));
+  const thoseHidingLag = async (replicas: readonly OpenReplica[]): Promise<readonly OpenReplica[]> => {
+    const hiding: OpenReplica[] = [];
+    for (const replica of replicas) if (await hidesItsLag(replica)) hiding.push(replica);
+    return hiding;
+  };
   const hasCaughtUp = ({ read }: OpenReplica): boolean =>
     calling(`\`hasCaughtUp\` of ${read.function}`, () =>
       object.possible.states.every((state) => operationOf(model, read).hasCaughtUp?.(read.seen, state) === true),
     );
 
   let open = await awaitReplicas(object, { ...period, nodes }, { boundMs: patienceMs, maxBounds });
-  const diverged = open.filter((replica) => staysWrong(replica) && hasCaughtUp(replica) && !hidesItsLag(replica));
+  const caughtUp = open.filter((replica) => staysWrong(replica) && hasCaughtUp(replica));
+  const doubtful = await thoseHidingLag(caughtUp);
+  const diverged = caughtUp.filter((replica) => !doubtful.includes(replica));
   await reportReplicas(object, diverged, "replica divergence", period);
 
   // If an answer does not tell whether its replica lags, only the recovery bound does.
-  if (!object.isOver && boundMs !== null && open.some(hidesItsLag)) {
+  if (!object.isOver && boundMs !== null && (await thoseHidingLag(open)).length > 0) {
     open = await awaitReplicas(object, { ...period, nodes }, { boundMs, maxBounds });
-    await reportReplicas(object, open.filter(staysWrong).filter(hidesItsLag), "stuck replica", period);
+    await reportReplicas(object, await thoseHidingLag(open.filter(staysWrong)), "stuck replica", period);
   }
 
   const read = open[0]?.read;
@@ -243,7 +250,7 @@ async function reportReplicas(
     // A late write would reach all replicas, so it explains none that differs from the reads or from its peers.
     const answers = [read, ...reads, ...(await rightAnswersOfPeers(object, read, period))].map(answerOf);
     journal.push(read);
-    object.report(problemOfReplica(object, read, kind), answers);
+    await object.report(problemOfReplica(object, read, kind), answers);
   }
 }
 

@@ -1,6 +1,8 @@
 // Computes what one happening makes of the states in which an object may be. possible-states.ts explains the idea.
+import { runToCompletion } from "../../checker/index.js";
 import type { JsonValue } from "../../cluster/index.js";
 import { isSameJson } from "../../history/index.js";
+import type { Work } from "./in-slices.js";
 import type { Crash, ObjectModel, ObjectRequest } from "./model.js";
 import { calling, frozenJson, resultsOfStep, statesAfterCrash } from "./step.js";
 
@@ -67,13 +69,20 @@ export class Transitions {
   }
 
   /** The result is empty if no possibility explains the answers among the happenings. */
-  afterAll(possibilities: readonly Possibility[], happenings: readonly Happening[]): readonly Possibility[] {
-    return happenings.reduce((before, happening) => this.after(before, happening), possibilities);
+  after(possibilities: readonly Possibility[], happening: Happening): readonly Possibility[] {
+    return runToCompletion(this.follow(possibilities, happening));
   }
 
-  after(possibilities: readonly Possibility[], happening: Happening): readonly Possibility[] {
-    if (happening.type === "concurrent") return this.#afterInterleavings(possibilities, happening.sequences);
-    return this.#reachableFrom(possibilities.flatMap((possibility) => this.#successorsOf(possibility, happening)));
+  /** Does the work of `after` step by step, for a search that may take seconds. */
+  *follow(possibilities: readonly Possibility[], happening: Happening): Work<readonly Possibility[]> {
+    if (happening.type === "concurrent") return yield* this.#afterInterleavings(possibilities, happening.sequences);
+
+    const successors: Possibility[] = [];
+    for (const possibility of possibilities) {
+      successors.push(...this.#successorsOf(possibility, happening));
+      yield;
+    }
+    return yield* this.#reachableFrom(successors);
   }
 
   #successorsOf(possibility: Possibility, happening: Exclude<Happening, { type: "concurrent" }>): Possibility[] {
@@ -96,25 +105,31 @@ export class Transitions {
   }
 
   /** Interleavings that have come equally far in each sequence share their possibilities, so there are few to compute. */
-  #afterInterleavings(
+  *#afterInterleavings(
     start: readonly Possibility[],
     sequences: readonly (readonly Happening[])[],
-  ): readonly Possibility[] {
-    const byCounts = new Map([[sequences.map(() => 0).join(), start]]);
+    counts: readonly number[] = sequences.map(({ length }) => length),
+    byCounts = new Map([[sequences.map(() => 0).join(), start]]),
+  ): Work<readonly Possibility[]> {
+    const known = byCounts.get(counts.join());
+    if (known !== undefined) return known;
 
-    const afterFirst = (counts: readonly number[]): readonly Possibility[] =>
-      byCounts.getOrInsertComputed(counts.join(), () => {
-        const ways = counts.flatMap((count, index) => {
-          const last = sequences[index]?.[count - 1];
-          return last === undefined ? [] : [this.after(afterFirst(counts.with(index, count - 1)), last)];
-        });
-        return ways.length === 1 ? ways.flat() : this.#reachableFrom(ways.flat());
-      });
-    return afterFirst(sequences.map(({ length }) => length));
+    const ways: (readonly Possibility[])[] = [];
+    for (const [index, count] of counts.entries()) {
+      const last = sequences[index]?.[count - 1];
+      if (last === undefined) continue;
+
+      const before = yield* this.#afterInterleavings(start, sequences, counts.with(index, count - 1), byCounts);
+      ways.push(yield* this.follow(before, last));
+    }
+
+    const reached = ways.length === 1 ? ways.flat() : yield* this.#reachableFrom(ways.flat());
+    byCounts.set(counts.join(), reached);
+    return reached;
   }
 
   /** Adds what the pending writes can make of these possibilities, in any order. */
-  #reachableFrom(seeds: readonly Possibility[]): readonly Possibility[] {
+  *#reachableFrom(seeds: readonly Possibility[]): Work<readonly Possibility[]> {
     if (seeds.length === 1 && seeds[0]?.left.length === 0) return seeds;
 
     const reached: Possibility[] = [];
@@ -133,7 +148,10 @@ export class Transitions {
       reached.push(possibility);
     };
 
-    for (const seed of seeds.toSorted((first, second) => second.left.length - first.left.length)) add(seed);
+    for (const seed of seeds.toSorted((first, second) => second.left.length - first.left.length)) {
+      add(seed);
+      yield;
+    }
 
     // This loop also visits the possibilities that it adds.
     for (const { state, left, unseen } of reached) {
@@ -142,6 +160,7 @@ export class Transitions {
         for (const next of resultsOfStep(this.model, state, request, undefined))
           add({ state: next.state, left: rest, unseen });
       }
+      yield;
     }
     return reached;
   }

@@ -1,7 +1,9 @@
 // Compares the possible states with a system whose unanswered writes take effect at any later moment.
+import { setImmediate } from "node:timers/promises";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
+import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import type { ModelOperation, ObjectModel } from "./model.js";
 import { TooManyStates, type Crashed } from "./possibilities.js";
 import { PossibleStates } from "./possible-states.js";
@@ -51,7 +53,7 @@ test("an unanswered write takes effect at most as often as it was sent", () => {
   expect(possible.states).toEqual([[], [1], [1, 1]]);
 });
 
-test("writes that take effect after they were settled explain an answer, but not the loss of another write", () => {
+test("writes that take effect after they were settled explain an answer, but not the loss of another write", async () => {
   const possible = new PossibleStates(listModel);
   possible.addPending(add(1));
   possible.addPending(add(3));
@@ -59,8 +61,8 @@ test("writes that take effect after they were settled explain an answer, but not
   possible.accept(add(2), null);
 
   expect(possible.accept(list, [2, 1, 3])).toBe(false);
-  expect(possible.isExplainedByLateWrite(list, [2, 1, 3])).toBe(true);
-  expect(possible.isExplainedByLateWrite(list, [1])).toBe(false);
+  expect(await possible.isExplainedByLateWrite(list, [2, 1, 3])).toBe(true);
+  expect(await possible.isExplainedByLateWrite(list, [1])).toBe(false);
 });
 
 /** An object that has had one unanswered write in each trial, with the items 1, 2 and so on. No audit has seen any of them. */
@@ -77,31 +79,41 @@ function afterTrials(count: number): PossibleStates {
 test.for([
   ["two trials", 2, [2, 0, 1]],
   ["three of five trials", 5, [5, 1, 0, 3]],
-] as const)("late writes of %s may land between the same two answers, and must then stay", ([, trials, seen]) => {
+] as const)("late writes of %s may land between the same two answers, and must then stay", async ([, trials, seen]) => {
   const possible = afterTrials(trials);
   possible.accept(add(0), null);
 
-  expect(possible.acceptLateWrites([listed(seen)])).toBe(true);
+  expect(await possible.acceptLateWrites([listed(seen)])).toBe(true);
   expect(possible.accept(list, seen)).toBe(true);
-  expect(possible.isExplainedByLateWrite(list, [0])).toBe(false);
+  expect(await possible.isExplainedByLateWrite(list, [0])).toBe(false);
 });
 
 test.for([
   ["the loss of an acknowledged write", [1, 2]],
   ["a write that has taken effect twice", [0, 1, 2, 1]],
   ["a write that nobody has sent", [0, 1, 99]],
-] as const)("late writes of several trials do not explain %s", ([, seen]) => {
+] as const)("late writes of several trials do not explain %s", async ([, seen]) => {
   const possible = afterTrials(5);
   possible.accept(add(0), null);
 
-  expect(possible.acceptLateWrites([listed(seen)])).toBe(false);
+  expect(await possible.acceptLateWrites([listed(seen)])).toBe(false);
 });
 
-test("a search that cannot try all late writes says so, and does not call the answer wrong", () => {
+test("a search that cannot try all late writes says so, and does not call the answer wrong", async () => {
   const possible = afterTrials(20);
 
   expect(possible.unseenWriteCount).toBe(20);
-  expect(() => possible.acceptLateWrites([listed([20, 1])])).toThrow(/too many unanswered writes to rule out/);
+  await expect(possible.acceptLateWrites([listed([20, 1])])).rejects.toThrow(/too many unanswered writes to rule out/);
+});
+
+test("a search for late writes lets other work run between its steps", async () => {
+  const possible = afterTrials(5);
+  tickAtEachClockRead(1);
+
+  const search = possible.acceptLateWrites([listed([5, 1])]);
+
+  expect(await Promise.race([search, setImmediate("other work")])).toBe("other work");
+  expect(await search).toBe(true);
 });
 
 test("a settled write that a read has shown is not unseen", () => {
@@ -145,20 +157,20 @@ function afterAdding(model: ObjectModel<List>, items: List): PossibleStates {
   return possible;
 }
 
-test("an answer from an earlier state tells how many writes are undone, and one that no state has given does not", () => {
+test("an answer from an earlier state tells how many writes are undone, and one that no state has given does not", async () => {
   const possible = afterAdding(listModel, [1, 2, 3, 4]);
 
-  expect(possible.writesUndoneBy(list, [1, 2, 3])).toBe(1);
-  expect(possible.writesUndoneBy(list, [])).toBe(4);
-  expect(possible.writesUndoneBy(list, [2, 3, 4])).toBeNull();
+  expect(await possible.writesUndoneBy(list, [1, 2, 3])).toBe(1);
+  expect(await possible.writesUndoneBy(list, [])).toBe(4);
+  expect(await possible.writesUndoneBy(list, [2, 3, 4])).toBeNull();
 });
 
-test("an answer that most earlier states would give is no sign of undone writes", () => {
+test("an answer that most earlier states would give is no sign of undone writes", async () => {
   const has: ModelOperation<List> = { kind: "read", step: (items, item: number) => ({ output: items.includes(item) }) };
   const possible = afterAdding({ ...listModel, operations: { ...listModel.operations, has } }, [1, 2, 3, 4]);
 
-  expect(possible.writesUndoneBy({ function: "has", input: 4 }, false)).toBeNull();
-  expect(possible.writesUndoneBy({ function: "has", input: 1 }, false)).toBe(4);
+  expect(await possible.writesUndoneBy({ function: "has", input: 4 }, false)).toBeNull();
+  expect(await possible.writesUndoneBy({ function: "has", input: 1 }, false)).toBe(4);
 });
 
 test("too many unanswered writes end in an error, and not in an endless search", () => {

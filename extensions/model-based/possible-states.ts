@@ -17,13 +17,14 @@
 import type { JsonValue } from "../../cluster/index.js";
 import { orElse } from "../../common/index.js";
 import { canonical, isSameJson } from "../../history/index.js";
+import { inSlices, type Work } from "./in-slices.js";
 import type { ObjectModel, ObjectRequest } from "./model.js";
 import { TooManyStates, Transitions, type Happening, type Limits, type Possibility } from "./possibilities.js";
 import { operationOf, resultsOfStep } from "./step.js";
 
 /** Each operation takes a step from every state, on the event loop that also sends the workload. */
 const limitsOfRun: Limits = { possibilities: 500, steps: Infinity };
-/** A search through the past happens only before a violation is reported. */
+/** A search through the past happens only before a violation is reported. It is made in slices, and its object rests meanwhile. */
 const limitsOfSearch: Limits = { possibilities: 20_000, steps: 500_000 };
 
 const searchWasCut =
@@ -97,8 +98,8 @@ export class PossibleStates {
    * Accepts a series of happenings if their answers are all right once the writes that audits have settled may have taken
    * effect later. If they certainly are not, this changes nothing, and returns false.
    */
-  acceptLateWrites(happenings: readonly Happening[]): boolean {
-    const fitting = this.#searchLateWrites(happenings);
+  async acceptLateWrites(happenings: readonly Happening[]): Promise<boolean> {
+    const fitting = await inSlices(this.#searchLateWrites(happenings));
     if (fitting.length === 0) return false;
 
     this.#past = [...this.#past.filter(({ type }) => type !== "settled"), ...happenings];
@@ -107,17 +108,21 @@ export class PossibleStates {
   }
 
   /** Whether `acceptLateWrites` would accept this answer by itself. */
-  isExplainedByLateWrite(request: ObjectRequest, seen: JsonValue): boolean {
-    return this.#searchLateWrites([{ type: "answered", request, seen }]).length > 0;
+  async isExplainedByLateWrite(request: ObjectRequest, seen: JsonValue): Promise<boolean> {
+    const fitting = await inSlices(this.#searchLateWrites([{ type: "answered", request, seen }]));
+    return fitting.length > 0;
   }
 
-  #searchLateWrites(happenings: readonly Happening[]): readonly Possibility[] {
+  *#searchLateWrites(happenings: readonly Happening[]): Work<readonly Possibility[]> {
     const unsettled = this.#past.filter(({ type }) => type !== "settled");
     if (unsettled.length === this.#past.length) return [];
 
     const search = new Transitions(this.model, limitsOfSearch);
     try {
-      return search.afterAll(search.initial(), [...unsettled, ...happenings]);
+      let possibilities = search.initial();
+      for (const happening of [...unsettled, ...happenings])
+        possibilities = yield* search.follow(possibilities, happening);
+      return possibilities;
     } catch (error) {
       throw error instanceof TooManyStates ? new TooManyStates(searchWasCut) : error;
     }
@@ -127,7 +132,11 @@ export class PossibleStates {
    * The fewest acknowledged writes, counted from the latest, without which a wrong answer would be right. Null if no earlier state
    * gives that answer. It is null too if at least half of them do, because an answer such as "not found" points to no moment.
    */
-  writesUndoneBy(request: ObjectRequest, seen: JsonValue): number | null {
+  writesUndoneBy(request: ObjectRequest, seen: JsonValue): Promise<number | null> {
+    return inSlices(this.#countUndoneWrites(request, seen));
+  }
+
+  *#countUndoneWrites(request: ObjectRequest, seen: JsonValue): Work<number | null> {
     const replay = new Transitions(this.model, limitsOfSearch);
     let possibilities = replay.initial();
     // The request was not drawn for the earlier states, so the model may throw there without having a mistake.
@@ -136,7 +145,7 @@ export class PossibleStates {
     const wasRightBeforeWrite: boolean[] = [];
     for (const happening of this.#past) {
       if (this.#acknowledgesWrite(happening)) wasRightBeforeWrite.push(isRight());
-      possibilities = replay.after(possibilities, happening);
+      possibilities = yield* replay.follow(possibilities, happening);
     }
 
     const rightCount = wasRightBeforeWrite.filter(Boolean).length;

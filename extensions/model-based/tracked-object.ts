@@ -165,7 +165,7 @@ export class TrackedObject {
     });
 
     this.journal.push(entry);
-    this.#judge(request, entry, before);
+    await this.#judge(request, entry, before);
     return entry;
   }
 
@@ -208,7 +208,7 @@ export class TrackedObject {
     return { outcome: isReliable ? "ok" : "unreliable", seen, ...call };
   }
 
-  #judge(request: ObjectRequest, entry: JournalEntry, before: unknown): void {
+  async #judge(request: ObjectRequest, entry: JournalEntry, before: unknown): Promise<void> {
     const { node, outcome, seen, overlapping_reads: overlapping = [] } = entry;
     const { model, tally } = this.site;
     const possible = this.#possible;
@@ -232,7 +232,7 @@ export class TrackedObject {
       const expected = possible.expected(wrong.request, wrong.seen, meanwhile);
 
       const problem = { kind: "wrong answer", ...wrong.request, node, seen: wrong.seen, expected } as const;
-      this.report({ ...problem, ...(isOwnRight && { during: request }) }, [withReads(reads.length)]);
+      await this.report({ ...problem, ...(isOwnRight && { during: request }) }, [withReads(reads.length)]);
       return;
     }
     if (outcome !== "ok") return;
@@ -264,20 +264,25 @@ export class TrackedObject {
    * Ends the object, and records the problem unless the model excuses it. If a late write explains the `evidence`, which
    * includes the wrong answer, there is no problem, and the object goes on with that write.
    */
-  report(
+  async report(
     problem: Problem & Pick<ObjectProblem, "is_of_one_node" | "during">,
     evidence: readonly Happening[] = [],
-  ): void {
+  ): Promise<void> {
     if (this.isExcused(problem)) return;
 
-    if (evidence.length > 0 && this.possible.acceptLateWrites(evidence)) {
+    // Faults go on during the searches, and must not change how the problem is described.
+    const possible = this.#possible;
+    const isBeforeFaults = this.site.faultsSeen.kindsOfRun.size === 0;
+    const recentWrites = this.#writesSinceDisturbance;
+
+    if (evidence.length > 0 && (await this.possible.acceptLateWrites(evidence))) {
       this.lateWriteCount += 1;
       this.site.tally.lateWrites += 1;
       this.noteExcuse(lateWrite);
       return;
     }
 
-    const undoneWrites = this.#writesUndoneByFault(problem);
+    const undoneWrites = await writesUndoneByFault(possible, problem, recentWrites);
     this.whyOver = "it has contradicted its model";
     this.site.onProblem({
       ...problem,
@@ -287,21 +292,9 @@ export class TrackedObject {
       well_ns: this.#audited.timeNs,
       journal: this.journal.slice(-maxStored.operations),
       writes: this.#latestWrites(),
-      ...(this.site.faultsSeen.kindsOfRun.size === 0 && { is_before_faults: true }),
+      ...(isBeforeFaults && { is_before_faults: true }),
       ...(undoneWrites !== null && { undone_writes: undoneWrites }),
     });
-  }
-
-  /**
-   * How many acknowledged writes a fault seems to have undone, or null. A mistake in the system's logic often gives an answer that was
-   * right a few writes ago too, so at least one of those writes must be older than the latest disturbance.
-   */
-  #writesUndoneByFault(problem: Problem): number | null {
-    if (problem.kind !== "wrong answer") return null;
-
-    // The violation stands whether or not Minos can explain it.
-    const count = orElse(null, () => this.possible.writesUndoneBy(problem, problem.seen));
-    return count !== null && count > this.#writesSinceDisturbance ? count : null;
   }
 
   #latestWrites(): readonly string[] {
@@ -323,4 +316,20 @@ export class TrackedObject {
   noteExcuse(why: string): void {
     this.site.onExcuse(this.key, why, this.#audited.timeNs);
   }
+}
+
+/**
+ * How many acknowledged writes a fault seems to have undone, or null. A mistake in the system's logic often gives an answer that was
+ * right a few writes ago too, so at least one of those writes must be older than the `recentWrites` since the latest disturbance.
+ */
+async function writesUndoneByFault(
+  possible: PossibleStates,
+  problem: Problem,
+  recentWrites: number,
+): Promise<number | null> {
+  if (problem.kind !== "wrong answer") return null;
+
+  // The violation stands whether or not Minos can explain it.
+  const count = await possible.writesUndoneBy(problem, problem.seen).catch(() => null);
+  return count !== null && count > recentWrites ? count : null;
 }

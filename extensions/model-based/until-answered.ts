@@ -57,7 +57,7 @@ export async function untilAnswered(
   if (outcome === "done") return latest;
 
   if (boundMs === null) object.giveUp("there was no answer at a time when the system did not have to give one");
-  else reportSilence(object, latest);
+  else await reportSilence(object, latest);
   return null;
 }
 
@@ -81,20 +81,20 @@ export async function untilNodeAnswers(
 
   const outcome = await awaitProgress(condition(isDone, { boundMs, pausesMs }), clock, signal);
   if (outcome === "aborted" || latest === null || object.isOver) return null;
-  if (outcome !== "done") reportSilence(object, latest, { is_of_one_node: true });
+  if (outcome !== "done") await reportSilence(object, latest, { is_of_one_node: true });
   return isAnswered(latest) ? latest : null;
 }
 
 /** Throws if the client may be to blame. A function that has never been answered may not work at all. */
-function reportSilence(
+async function reportSilence(
   object: TrackedObject,
   latest: JournalEntry,
   scope: Pick<ObjectProblem, "is_of_one_node"> = {},
-): void {
+): Promise<void> {
   const error = typeof latest.seen === "string" ? latest.seen : "";
   const isOfClient = brokenContractIn(error) !== null || lackedProcess(error);
   if (isOfClient || !object.site.tally.answered.has(latest.function))
     throw new Error(`the client could not perform ${latest.function}: ${error}`);
 
-  object.report({ ...problemOfSilence(latest), ...scope });
+  await object.report({ ...problemOfSilence(latest), ...scope });
 }
