@@ -12,8 +12,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-          cache: npm
-      - run: npm ci
+      - run: npm install --no-save --ignore-scripts ./minos-suite-0.1.0.tgz
       - uses: ./node_modules/minos-suite
         with:
           run: --time-limit 30s

@@ -14,8 +14,10 @@ const location = { id: "$GITHUB_RUN_ID", resultsFolder: "results" };
 
 const setUpSteps = `      - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: { node-version: 26, cache: npm }
-      - run: npm ci`;
+        with: { node-version: 26 }
+      - run: |
+          if [ -f package-lock.json ]; then npm ci; fi
+          test -d node_modules/minos-suite || npm install --no-save --ignore-scripts ./minos-suite-*.tgz`;
 
 const uploadStep = (name: string): string => `      - if: always()
         uses: actions/upload-artifact@v7
@@ -31,7 +33,7 @@ const oneTo = (count: number): readonly number[] => Array.from({ length: count }
 
 export function githubWorkflow(job: Job): string {
   return `# ${titleOf(job)}
-# Keep it in .github/workflows of a project that has minos-suite among its packages.
+# Keep it in .github/workflows of a project that has minos-suite among its packages, or its archive.
 name: ${job.name}
 on:
   schedule:

@@ -5,6 +5,7 @@ import { join, relative, resolve } from "node:path";
 import { firstHuntOption, type Setup } from "../../../cli/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
+import { envFileSteps } from "./init-env-files.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 import { workflowFor, type SetUpSteps } from "./init-workflow.js";
 
@@ -83,7 +84,11 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string,
     runsInImageOnMac: true,
   });
   const hunt = flags.test === "effects" && hasBreakableLink ? "firstDepth" : "search";
-  const workflow = language ? [workflowFor(resolve(path), language.setUp, hunt)] : [];
+  const setUp: SetUpSteps = (inProject) => [
+    ...envFileSteps(files, resolve(path)),
+    ...(language?.setUp(inProject) ?? []),
+  ];
+  const workflow = language ? [workflowFor(resolve(path), setUp, hunt)] : [];
 
   return {
     ...setup,
@@ -167,12 +172,13 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
 /**
  * The commands that install Minos in the project in `directory`, unless it is installed there. They pack Minos into an
  * archive in that folder. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
+ * package.json must not name the archive, or else `npm ci` would fail in a Dockerfile that has copied only package*.json.
  */
 function installSteps(directory: string): readonly string[] {
   if (isInstalledInImage() || isInstalledFor(directory)) return [];
   const archive = `"./$(npm pack --silent --ignore-scripts ${quoted(packageInfo().root)})"`;
   return [
     ...(existsSync(join(directory, "package.json")) ? [] : ["npm init --yes"]),
-    `npm install --save-dev --ignore-scripts ${archive}`,
+    `npm install --no-save --ignore-scripts ${archive}`,
   ];
 }

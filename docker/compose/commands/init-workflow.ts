@@ -1,9 +1,9 @@
 // The workflow for GitHub Actions that `minos init` writes. GitHub reads workflows only at the root of a repository, and
 // begins each of their paths there. So the workflow of a project in a subfolder lies outside that project, and names it.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, posix, relative, sep } from "node:path";
 import { stringify } from "yaml";
-import { isWithin, repositoryRootOf, upwards } from "../../../common/index.js";
+import { isWithin, orElse, packageInfo, repositoryRootOf, upwards } from "../../../common/index.js";
 import { artifactPatterns } from "../../../run/index.js";
 
 /** Returns the lines of the steps that make a client ready. `inProject` gives a file's path from the repository's root. */
@@ -20,6 +20,15 @@ const hunts = {
   },
 };
 
+/** The commands that install the packages of a folder, and Minos from its archive there unless it is one of them. */
+function installCommands(directory: string): readonly string[] {
+  const lock = orElse(null, () => readFileSync(join(directory, "package-lock.json"), "utf8"));
+  if (lock?.includes('"node_modules/minos-suite"') === true) return ["npm ci"];
+
+  const fromArchive = `npm install --no-save --ignore-scripts ./minos-suite-${packageInfo().version}.tgz`;
+  return lock === null ? [fromArchive] : ["npm ci", fromArchive];
+}
+
 /** The path of the workflow from the project's folder `directory`, and its text. */
 export function workflowFor(
   directory: string,
@@ -34,7 +43,8 @@ export function workflowFor(
   // The packages of a repository may be installed once for all of its folders.
   const hasMinos = (above: string): boolean =>
     isWithin(above, root) && existsSync(join(above, "node_modules", "minos-suite"));
-  const packageFolder = fromRoot(upwards(directory).find(hasMinos) ?? directory);
+  const packageDirectory = upwards(directory).find(hasMinos) ?? directory;
+  const packageFolder = fromRoot(packageDirectory);
 
   // Each project of a repository gets a workflow of its own.
   const name = folder === "." ? "minos" : `minos-${folder.replaceAll(/[^\p{L}\p{N}_-]+/gu, "-")}`;
@@ -58,7 +68,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-${[`- run: npm ci${install}`, ...setUp((path) => scalar(inProject(path)))].map((line) => `      ${line}`).join("\n")}
+${[...installCommands(packageDirectory).map((command) => `- run: ${command}${install}`), ...setUp((path) => scalar(inProject(path)))].map((line) => `      ${line}`).join("\n")}
       - uses: ${scalar(`./${posix.join(packageFolder, "node_modules/minos-suite")}`)}
         with:${folderField(folder, 10)}
           hunt: ${hunts[hunt].options}

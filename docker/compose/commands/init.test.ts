@@ -1,4 +1,5 @@
 // For a compose file, `minos init` writes a client and a workflow, names the next steps, and overwrites nothing.
+import { execFileSync } from "node:child_process";
 import { appendFileSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -10,6 +11,37 @@ import { composeSetup } from "./init-project.js";
 
 /** The file states its roles, so `init` starts no service. */
 const composeFile = "{ services: { db: { image: minos.local/absent } }, x-minos: { nodes: [db] } }";
+
+const fromArchive = `npm install --no-save --ignore-scripts ./minos-suite-${common.packageInfo().version}.tgz`;
+
+function commandsOfWorkflow(cwd: string): readonly string[] {
+  const { written } = composeSetup(join(cwd, "compose.yml"), { language: "javascript" }, cwd);
+  const workflow = parse(written.get(".github/workflows/minos.yml") ?? "") as {
+    jobs: { minos: { steps: { run?: string }[] } };
+  };
+  return workflow.jobs.minos.steps.flatMap(({ run }) => run ?? []);
+}
+
+test.each([
+  ["lacks Minos", "{}", ["npm ci", fromArchive]],
+  ["has Minos", '{"packages": {"node_modules/minos-suite": {}}}', ["npm ci"]],
+])("the workflow installs a project whose lock file %s, and Minos once", (_, lock, commands) => {
+  const { cwd } = folderWith({ "compose.yml": composeFile, "package-lock.json": lock });
+
+  expect(commandsOfWorkflow(cwd)).toEqual(commands);
+});
+
+test("the workflow makes each file of variables that Git ignores, from its example or from a secret", () => {
+  const { cwd } = folderWith({
+    "compose.yml": "services: { api: { env_file: [api.env, shared.env, { path: local.env, required: false }] } }",
+    ".gitignore": ".env\napi.env\nlocal.env\n",
+    ".env": "KEY=tansy",
+    ".env.example": "KEY=",
+  });
+  execFileSync("git", ["init", "--quiet"], { cwd });
+
+  expect(commandsOfWorkflow(cwd)).toEqual([fromArchive, "cp .env.example .env", "printenv TEXT > api.env"]);
+});
 
 test.each([
   ["python", ["minos_client.py", "minos.py"], "python3 minos_client.py"],
@@ -62,7 +94,7 @@ test("in a subfolder of a repository, the workflow goes to the root, and all its
         steps: [
           {},
           {},
-          { run: "npm ci" },
+          { run: fromArchive },
           { with: { "go-version-file": "apps/shop/minos-client/go.mod" } },
           {},
           { uses: "./apps/shop/node_modules/minos-suite", with: { "working-directory": "apps/shop" } },
