@@ -30,6 +30,7 @@ export function decode(stored) {
  * Answers the requests of Minos until its input ends. Each of these functions may be async:
  *
  * - `connect(server)` returns a new connection. `server` has `host`, `hostname` (for TLS), `port`, `hosts` and `timeoutMs`.
+ *   Its `node` is the name of its node, and `nodes` has the host of each node by its name.
  * - `close(connection)` closes it after an error. By default, that calls its `destroy`, `disconnect`, `close` or `end`.
  * - `functions` maps each name to a function `(connection, key, input)`, which returns its output.
  * - `draw(choice)` returns `{ f, input }`, and perhaps a `key`. `choice` has `random(n)`, which gives a whole number
@@ -99,6 +100,8 @@ class Session {
 
   open({ node, nodes, hostnames = {}, ports, timeout_ms: timeoutMs }) {
     this.server = {
+      node,
+      nodes,
       host: nodes[node],
       hostname: hostnames[node],
       port: ports[node],

@@ -50,6 +50,7 @@ def serve(connect, functions, draw=None, settled=None, judge=None, **description
     """Answers the requests of Minos until its input ends.
 
     connect(server)           returns a new connection. server has host, hostname (for TLS), port, hosts and timeout_s.
+                              Its node is the name of its node, and nodes has the host of each node by its name.
                               After an error, serve calls the connection's close(), and connects again.
     functions                 maps each name to a function(connection, key, input), which returns its output.
     draw(choice)              returns (name, input) or (name, input, key). choice has random, count, key, keys, completed.
@@ -107,6 +108,8 @@ class _Session:
     def open(self, request):
         node, hosts = request["node"], request["nodes"]
         self.server = SimpleNamespace(
+            node=node,
+            nodes=hosts,
             host=hosts.get(node),
             hostname=request.get("hostnames", {}).get(node),
             port=request["ports"].get(node),

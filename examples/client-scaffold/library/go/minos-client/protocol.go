@@ -43,7 +43,10 @@ type Functions map[string]func(key string, input JSON) (output any, err error)
 
 // Server says where to connect. Port is 0 if Minos does not know it; use the port inside of the container then.
 type Server struct {
-	Host string
+	// Node is the name of the node, and Nodes has the host of each node by its name.
+	Node  string
+	Nodes map[string]string
+	Host  string
 	// Hostname is the name of the service, which a certificate has.
 	Hostname string
 	Port     int
@@ -215,6 +218,8 @@ func (s *session) describe() map[string]any {
 
 func serverOf(open request) Server {
 	server := Server{
+		Node:     open.Node,
+		Nodes:    open.Nodes,
 		Host:     open.Nodes[open.Node],
 		Hostname: open.Hostnames[open.Node],
 		Port:     open.Ports[open.Node],
