@@ -3,7 +3,7 @@
 // A provider's library decides from the body of an error which exception it raises, and whether it tries again. An error
 // that it cannot parse would test a path that the real provider never takes. So each has the form that its caller expects.
 import { isOfAws } from "./idempotency-keys.js";
-import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import { asksForToken, fieldsOf, mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
 import type { RouteRule } from "./routes.js";
 
 export function jsonAnswer(status: number, body: unknown): ServiceAnswer {
@@ -19,11 +19,22 @@ interface Placeholders {
   readonly call: number;
 }
 
-/** The answer to a call that no mock gets. */
-export function ownAnswer({ method }: ServiceRequest, rule: RouteRule, { id, call }: Placeholders): ServiceAnswer {
-  if (method === mailMethod) return { status: 250, body: `queued as call_${call}` };
+/** The least that libraries take for a success. Most only parse the answer, and some look for `ok` or for a token. */
+function usualAnswer(request: ServiceRequest): NonNullable<RouteRule["answer"]> {
+  const fields = fieldsOf(request);
+  if (asksForToken(fields)) return { access_token: "token_{{call}}", token_type: "Bearer", expires_in: 86_400 };
 
-  const { status = 200, answer = { status: "succeeded", id: "call_{{call}}" } } = rule;
+  // The older services of AWS, such as SES and SNS, name their operation in a form, and answer in XML.
+  const action = isOfAws(request) ? fields.find(({ name }) => name === "Action")?.value : undefined;
+  if (action === undefined || !/^\w+$/.test(action)) return { ok: true, status: "succeeded", id: "call_{{call}}" };
+  return `<${action}Response><${action}Result><MessageId>call_{{call}}</MessageId></${action}Result></${action}Response>`;
+}
+
+/** The answer to a call that no mock gets. */
+export function ownAnswer(request: ServiceRequest, rule: RouteRule, { id, call }: Placeholders): ServiceAnswer {
+  if (request.method === mailMethod) return { status: 250, body: `queued as call_${call}` };
+
+  const { status = 200, answer = usualAnswer(request) } = rule;
   const filled = (text: string): string => text.replaceAll("{{id}}", `${id ?? ""}`).replaceAll("{{call}}", `${call}`);
   const text = typeof answer === "string" ? answer : JSON.stringify(answer);
   const typeOfText = text.startsWith("<") ? "text/xml" : "text/plain";

@@ -8,6 +8,7 @@
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf, type IdempotencyKey } from "./idempotency-keys.js";
 import {
+  asksForToken,
   addressOf,
   digestOf,
   digestOfBody,
@@ -99,8 +100,7 @@ export class Ledger {
       ids: idsAt(places),
       places,
       ...(named.length === 0 && places.length > 0 && { is_followed: true }),
-      // A request for a token of OAuth 2 (RFC 6749) names its grant type.
-      ...(fields.some(({ name }) => name === "grant_type") && { is_login: true }),
+      ...(asksForToken(fields) && { is_login: true }),
       ...(request.body === null ? { unread_body: true } : { digest: digestOf(fields) }),
       ...(dueMs !== null && { due_ms: dueMs }),
       ...(key !== undefined && { idempotency_key: key.value.slice(0, maxRecordedLength) }),

@@ -124,6 +124,9 @@ export function fieldsOf(request: ServiceRequest): readonly Field[] {
   return [...fieldsOfForm(query), ...fieldsOfBody(request)];
 }
 
+/** A request for a token of OAuth 2 (RFC 6749) names its grant type. */
+export const asksForToken = (fields: readonly Field[]): boolean => fields.some(({ name }) => name === "grant_type");
+
 /** The text that a value holds in Base64, or null. Some providers, such as Pub/Sub and SES, take a whole message in that form. */
 export function base64TextOf(value: string): string | null {
   if (value.length < 14 || /[^\w+/=-]/.test(value)) return null;

@@ -1,0 +1,3 @@
+FROM scratch
+COPY caller /caller
+CMD ["/caller"]
