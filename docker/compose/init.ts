@@ -15,6 +15,7 @@ import { describeRoles } from "./roles/index.js";
 import { callEngine, connectEngine, EngineError, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { notesOnLinks } from "./links/calling-links.js";
+import { RefusedProviders } from "./init-refusals.js";
 import { isOnLoopback } from "./relays.js";
 import { withAdded } from "./file/add-to-file.js";
 import { minosFileOf } from "./file/files.js";
@@ -45,7 +46,7 @@ interface RolesOptions extends ComposeOptions {
  * Rejects as `compose` does.
  */
 export async function writeRoles(
-  { file, client, recoveryBound, testsEffects, ...choice }: RolesOptions,
+  { file, client, recoveryBound, testsEffects: isChosen, ...choice }: RolesOptions,
   progress: ProgressOptions & { signal: AbortSignal },
 ) {
   const project = await readProject(file, choice);
@@ -56,9 +57,12 @@ export async function writeRoles(
   const path = minosFileOf(project.file);
   const { nodes, serve, exclude, outside, recovery_bound: statedBound } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
+  const described =
+    hasStatedRoles && client === undefined ? null : await describeProjectClient(project, client ?? "", {});
+  const testsEffects = isChosen === true || submits(described);
   const providers = outside === undefined ? providerVariablesOf(project.model, project.roles.serviceNames) : [];
   const toAdd = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
-  const lacksBound = testsEffects === true && (recoveryBound ?? statedBound) === undefined;
+  const lacksBound = testsEffects && (recoveryBound ?? statedBound) === undefined;
   const boundLines = lacksBound
     ? [
         `set      recovery_bound in ${path} to the time that an effect may`,
@@ -66,29 +70,41 @@ export async function writeRoles(
       ]
     : [];
   const leftToUser = [...toAdd, ...describeProviders(providers), ...boundLines];
-  if (hasStatedRoles) {
+
+  const overridden = hasStatedRoles || !testsEffects ? [] : providers.filter((provider) => provider.outside === null);
+  const refused = new RefusedProviders(overridden.map(({ host }) => host));
+  const watch = (watched: DescribedClient) =>
+    observe(project, watched, refused, progress).catch((error: unknown) => {
+      if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
+      const lack = hasStatedRoles ? "could not watch" : "guessed the roles from the file alone, without watching";
+      progress.onProgress?.([`Minos ${lack} the services: ${error.message}`, error.hint ?? []].flat().join("; "));
+      return {};
+    });
+  const add = (addedText: string): boolean => {
+    const { text, isComplete } = withAdded(existsSync(path) ? readText(path) : "", addedText);
+    writeAtomically(path, text);
+    return isComplete;
+  };
+
+  if (described === null || hasStatedRoles) {
+    if (described !== null && submits(described)) await watch(described);
+    const played = outside === undefined ? refused.providers : [];
+    if (played.length > 0) add(`x-minos:\n${outsideField(played)}`);
+
     const kept = "kept     the roles in your x-minos; remove them to let Minos guess again";
-    return [...describeRoles(project.roles), ...notesOnLinks(project), kept, ...leftToUser];
+    return [...describeRoles(project.roles), ...notesOnLinks(project), kept, ...refused.describe(played), ...leftToUser];
   }
 
-  const described = await describeProjectClient(project, client ?? "", {});
-  const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
-    if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
-    const note = `Minos guessed the roles from the file alone, without watching the services: ${error.message}`;
-    progress.onProgress?.([note, error.hint ?? []].flat().join("; "));
-    return {};
-  });
-
+  const observations = await watch(described);
   const roles = project.rolesAfter(observations);
-  const needsMocks = testsEffects === true && outside === undefined;
+  const needsMocks = testsEffects && outside === undefined;
   const mocks = needsMocks ? mocksAmong(project.model, leftAloneBy(roles), observations) : [];
-  const overrides = testsEffects === true ? overridesOf(providers) : "";
+  const played = needsMocks ? refused.providers : [];
+  const overrides = overridesOf(overridden);
   const ofProviders = overrides === "" ? "" : `\n${commentOnOverrides}\n${overrides}`;
 
   const isNew = !existsSync(path);
-  const ofRoles = rolesFileText(roles, observations, recoveryBound, mocks);
-  const { text, isComplete } = withAdded(isNew ? "" : readText(path), ofRoles + ofProviders);
-  writeAtomically(path, text);
+  const isComplete = add(rolesFileText(roles, observations, recoveryBound, [...mocks, ...played]) + ofProviders);
 
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
   const providerLines = describeProviders(providers, overrides !== "" && isComplete);
@@ -97,11 +113,14 @@ export async function writeRoles(
     ...describeRoles(roles),
     ...notesOnLinks({ ...project, roles }),
     ...mockLines,
+    ...refused.describe(played),
     ...providerLines,
     ...boundLines,
     written,
   ];
 }
+
+const submits = (client: DescribedClient | null): boolean => client?.functions.includes("submit") === true;
 
 /**
  * Boots the project once, and observes its services. For this boot, no service counts as a node, that is, as one that
@@ -111,8 +130,8 @@ export async function writeRoles(
 async function observe(
   original: Project,
   client: DescribedClient,
-  signal: AbortSignal,
-  { onProgress }: ProgressOptions,
+  refused: RefusedProviders,
+  { signal, onProgress }: ProgressOptions & { signal: AbortSignal },
 ) {
   const docker = connectEngine();
   const baseSystem = systemOfClient("init", client);
@@ -124,7 +143,8 @@ async function observe(
     await assertImageExists(docker, image);
 
   onProgress?.("starting the services once, to see what each of them does");
-  const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
+  const others = [...original.roles.nodes, ...original.roles.others];
+  const roles = { ...original.roles, nodes: [], servers: [], others, client: hasClient ? original.roles.client : null };
   const project = { ...original, roles, model: hasClient ? original.model : { ...original.model, services } };
   // The cluster has no nodes, but the client is told that all services are nodes, so that it tries each of them.
   const nodes = Object.keys(services).map(nodeName);
@@ -144,6 +164,7 @@ async function observe(
   const cluster = new ComposeCluster({ ...run, system, project, client: client.command, nodes: [] });
   let hasNamedLog = false;
   cluster.onEvent((event) => {
+    refused.see(event);
     if (event.type !== "output") return;
     hasNamedLog ||= event.line.includes(run.directory);
     onProgress?.(event.line);
@@ -151,6 +172,7 @@ async function observe(
 
   const bootAndObserve = async (): Promise<ObservedServices> => {
     await cluster.boot(signal);
+    if (submits(client) && cluster.clients) await refused.submitTo(nodes, cluster.clients);
     await elapse(watchMs, null, { signal }).catch(() => Promise.reject(new BootInterrupted()));
     const { started } = await cluster.running.promise;
     const stateOf = (name: string) =>
@@ -222,12 +244,18 @@ function leftAloneBy({ nodes, servers, client, reasons }: Roles): readonly strin
   return [...reasons.keys()].filter((name) => !withRole.has(name));
 }
 
+/** `lineOf` may give an entry a line with a comment. */
+function outsideField(entries: readonly string[], lineOf: (entry: string) => string | null = () => null): string {
+  const lines = entries.map((entry) => lineOf(entry) ?? `    - ${JSON.stringify(entry)}\n`);
+  return `  outside: # The calls to these mocks and hosts are the effects.\n${lines.join("")}`;
+}
+
 /** Returns the content of compose.minos.yml for these roles. */
 export function rolesFileText(
   roles: Roles,
   observations: ObservedServices,
   recoveryBound?: string,
-  mocks: readonly string[] = [],
+  outside: readonly string[] = [],
 ): string {
   const { nodes, servers, reasons } = roles;
   const entry = (name: string): string => {
@@ -238,15 +266,15 @@ export function rolesFileText(
     return `    - ${JSON.stringify(name)} # ${comment}\n`;
   };
 
-  const leftAlone = leftAloneBy(roles).filter((name) => !mocks.includes(name));
+  const leftAlone = leftAloneBy(roles).filter((name) => !outside.includes(name));
   const listOf = (names: readonly string[]): string => names.map(entry).join("");
   // A service that gets requests and faults has its reason only in the first list.
   const nodeEntries = nodes.map((name) => (servers.includes(name) ? `    - ${JSON.stringify(name)}\n` : entry(name)));
   // In YAML, a key without entries would be null, and not an empty list.
   const emptyList = leftAlone.length === 0 ? " []" : "";
   const bound = recoveryBound === undefined ? "# recovery_bound: 30s" : `recovery_bound: ${recoveryBound}`;
-  const outside =
-    mocks.length === 0 ? "" : `\n  outside: # The calls to these mocks are the effects.\n${listOf(mocks)}`;
+  const ofOutside =
+    outside.length === 0 ? "" : `\n${outsideField(outside, (name) => (reasons.has(name) ? entry(name) : null))}`;
 
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
@@ -255,6 +283,6 @@ x-minos:
   # may_exit: [worker] # Services that end by design when something fails. Minos then starts them again.
   ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
   serve: # These get the client's requests.\n${listOf(servers)}
-  nodes: # These get faults.\n${nodeEntries.join("")}${outside}
+  nodes: # These get faults.\n${nodeEntries.join("")}${ofOutside}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;
 }

@@ -33,6 +33,18 @@ const schemes = new Map<string, Pick<PlayedHost, "protocol" | "port" | "tls">>([
   ["smtp:", { protocol: "smtp", port: 25, tls: "starttls" }],
   ["smtps:", { protocol: "smtp", port: 465, tls: "implicit" }],
 ]);
+/** Mail is also submitted at these ports, with STARTTLS. */
+const submissionPorts = [587, 2525];
+
+/** The entry that lets Minos play a host at a well-known port. Returns undefined for any other port, and for an address. */
+export function entryFor(host: string, port: number | null): string | undefined {
+  if (!host.includes(".") || isIP(host) !== 0) return undefined;
+  if (port !== null && submissionPorts.includes(port)) return `smtp://${host}:${port}`;
+
+  const [scheme] = schemes.entries().find(([, meaning]) => meaning.port === port) ?? [];
+  return scheme && `${scheme}//${host}`;
+}
+
 const isUrl = (entry: string): boolean => entry.includes(":");
 
 /** `containersOf` expands names of services, and `origin` is what an error names. Throws UsageError for a wrong entry. */

@@ -86,8 +86,10 @@ function addressIn(variable: string, environment: Readonly<Record<string, unknow
 
   const host = url.hostname;
   const port = url.port || portBeside(variable, environment) || "PORT";
-  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${port}`, path: "" };
-  if (scheme === undefined) return { host, outside: `http://${host}:${port}`, path: "" };
+  const isMail = /smtp|mail/i.test(scheme ?? variable);
+  const hasTls = scheme?.toLowerCase() === "smtps" || port === (isMail ? "465" : "443");
+  if (isMail || scheme === undefined)
+    return { host, outside: `${isMail ? "smtp" : "http"}${hasTls ? "s" : ""}://${host}:${port}`, path: "" };
   return { host, outside: null, path: pathOf(variable, value, url) };
 }
 

@@ -1,7 +1,16 @@
 // The record of a connection that a firewall has refused, the words for it, and what it means for a verdict.
 import { composeResults, defineCause, resultOf, listsOf, type Checker } from "../../../checker/index.js";
 import type { UnknownEnd } from "../../../cluster/index.js";
-import { defineEvent, escapeRegExp, isInteger, isString, object, oneOf, orNull } from "../../../history/index.js";
+import {
+  defineEvent,
+  escapeRegExp,
+  isInteger,
+  isString,
+  object,
+  oneOf,
+  optional,
+  orNull,
+} from "../../../history/index.js";
 import { describeHost } from "./allowed-hosts.js";
 
 export type RefusedConnection = {
@@ -15,6 +24,8 @@ export type RefusedConnection = {
   readonly protocol: "tcp" | "udp";
   /** The value of `--allow` that would let the connection through. */
   readonly consent: string;
+  /** The entry of `x-minos.outside` with which Minos would answer in that host's place, if there is one. */
+  readonly outside?: string | undefined;
 };
 
 export const refusedConnection = defineEvent<RefusedConnection>({
@@ -26,6 +37,7 @@ export const refusedConnection = defineEvent<RefusedConnection>({
     port: orNull(isInteger),
     protocol: oneOf(["tcp", "udp"]),
     consent: isString,
+    outside: optional(isString),
   }),
   mark: () => "problem",
 });
@@ -50,7 +62,15 @@ export function describeRefusal(refused: RefusedConnection): string {
 }
 
 export const describeRefusalWithConsent = (refused: RefusedConnection): string =>
-  `${describeRefusal(refused)}; --allow ${refused.consent} would let it through`;
+  [describeRefusal(refused), ...adviceOnPlaying([refused]), `--allow ${refused.consent} would let it through`].join(
+    "; ",
+  );
+
+function adviceOnPlaying(refusals: readonly RefusedConnection[]): readonly string[] {
+  const entries = [...new Set(refusals.flatMap(({ outside }) => outside ?? []))].toSorted().slice(0, maxNamed);
+  const line = `outside: [${entries.map((entry) => `"${entry}"`).join(", ")}]`;
+  return entries.length === 0 ? [] : [`to let Minos answer in a provider's place, add ${line} to x-minos`];
+}
 
 /** A brief clause for all refusals of a run. It names no caller, so that it is the same in each run of a hunt. */
 export function describeRefusals(refusals: readonly RefusedConnection[]): string {
@@ -62,7 +82,8 @@ export function describeRefusals(refusals: readonly RefusedConnection[]): string
 export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string {
   const consents = [...new Set(refusals.map(({ consent }) => consent))].toSorted().slice(0, maxNamed);
   const line = `allow: [${consents.map((consent) => `"${consent}"`).join(", ")}]`;
-  return `to let the test really make them, add ${line} to x-minos, or give --allow ${consents.join(",")}`;
+  const onAllowing = `to let the test really make them, add ${line} to x-minos, or give --allow ${consents.join(",")}`;
+  return [...adviceOnPlaying(refusals), onAllowing].join("; ");
 }
 
 /** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */

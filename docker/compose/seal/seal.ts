@@ -5,6 +5,7 @@ import { readText, type ClusterEvent } from "../../../cluster/index.js";
 import type { RunInEngine } from "../../index.js";
 import { isFilter } from "../file/derive.js";
 import { escapeDollars, mapValues, type Model, type Service } from "../file/model.js";
+import { entryFor } from "../file/outside.js";
 import type { Project } from "../file/project.js";
 import { mayConfigureNetwork } from "../network-reset.js";
 import type { AddressBook } from "./address-book.js";
@@ -155,7 +156,8 @@ export class Seal {
   }
 
   #report(attempt: Omit<RefusedConnection, "consent">): void {
-    const refused = { ...attempt, consent: consentFor(attempt) };
+    const outside = attempt.protocol === "tcp" ? entryFor(attempt.host, attempt.port) : undefined;
+    const refused = { ...attempt, consent: consentFor(attempt), ...(outside !== undefined && { outside }) };
     const key = `${refused.from} ${refused.consent} ${refused.protocol}`;
     if (this.#refusals.has(key) || this.#refusals.size >= maxRefusals) return;
 
