@@ -16,6 +16,8 @@ export type WayStep = {
   readonly server: string;
   /** The kind of the request, or the route of the call. */
   readonly kind: string;
+  /** What people read in place of the kind, such as the keys of a script. It does not tell steps apart. */
+  readonly shown?: string;
   /** Which of the id's steps with these names it is, from 1. In a second hit, the count begins again after the first. */
   readonly nth: number;
 };

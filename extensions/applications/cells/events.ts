@@ -94,7 +94,13 @@ export type Matrix = {
 
 export type LandedHit = Hit & { readonly id: number; readonly node: string };
 
-const step = object<WayStep>({ caller: isString, server: isString, kind: isString, nth: isInteger });
+const step = object<WayStep>({
+  caller: isString,
+  server: isString,
+  kind: isString,
+  shown: optional(isString),
+  nth: isInteger,
+});
 const hitFields = { step, how: oneOf(breakages) };
 const variant = optional(object<Variant>({ modulus: optional(isInteger), values: listOf(isString) }));
 const cell = object<Cell>({ hits: listOf(object<Hit>(hitFields)), variant, under_load: optional(isTrue) });

@@ -16,7 +16,8 @@ import { partsOfRuns } from "./observer.js";
 const { listOf, name, names, object, oneOf, optional, whole } = fields;
 
 const maxListedCells = 200;
-const step = object({ caller: name, server: name, kind: name, nth: whole(1) });
+const shown = optional(name, "What people read in place of the kind.");
+const step = object({ caller: name, server: name, kind: name, shown, nth: whole(1) });
 const hit = object({ step, how: oneOf(breakages) });
 
 /** Parses a cell, as a plan lists it. */

@@ -16,9 +16,9 @@ import type { CellFind, Matrix, Symptom } from "./events.js";
 
 const maxKindLength = 90;
 
-function quoted({ kind, nth }: WayStep): string {
-  const shown = kind.length > maxKindLength ? `${kind.slice(0, maxKindLength - 1).trimEnd()}…` : kind;
-  return `\`${shown}\`${nth === 1 ? "" : ` (number ${nth})`}`;
+function quoted({ kind, shown = kind, nth }: WayStep): string {
+  const short = shown.length > maxKindLength ? `${shown.slice(0, maxKindLength - 1).trimEnd()}…` : shown;
+  return `\`${short}\`${nth === 1 ? "" : ` (number ${nth})`}`;
 }
 
 const clauses: Readonly<Record<Breakage, (step: WayStep, request: string) => string>> = {

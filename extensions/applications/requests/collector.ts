@@ -32,7 +32,9 @@ export function collectRequests({ cluster, recording, directory, sharedStates }:
     if (count > maxStoredRequests && request.broken === undefined) return;
 
     file ??= createWriteStream(path).on("error", ({ message }) => recording.note(`${path} is incomplete: ${message}`));
-    file.write(`${JSON.stringify({ ...request, kind: redacted(request.kind) })}\n`);
+    file.write(
+      `${JSON.stringify({ ...request, kind: redacted(request.kind), shown: request.shown && redacted(request.shown) })}\n`,
+    );
   }
 
   return {

@@ -162,6 +162,19 @@ test.each<[string, readonly Chunk[], readonly string[]]>([
   expect([...new Set(decoded(chunks).requests.map(lineOf))]).toEqual(lines);
 });
 
+test("a script of Redis is shown by its keys, and keeps the kind that regressions have stored", () => {
+  const { requests } = decoded([
+    command("EVALSHA", "3f2a1b0c", "3", "bull:mail:wait", "bull:mail:active", "bull:mail:17:lock", "token"),
+    command("EVALSHA", "3f2a1b0c", "0", "token"),
+    ["server", ":1\r\n".repeat(2)],
+  ]);
+
+  expect(requests.map(({ kind, shown }) => [kind, shown])).toEqual([
+    ["EVAL 3f2a1b0 bull:mail:wait", "EVAL bull:mail:{wait, active, ?:lock}"],
+    ["EVAL 3f2a1b0", undefined],
+  ]);
+});
+
 /** A recording in which the first answer that contains this text is missing. */
 function withoutAnswer(protocol: string, text: string): readonly Chunk[] {
   const chunks = recordingOf(protocol);

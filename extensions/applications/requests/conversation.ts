@@ -252,7 +252,11 @@ export class Conversation {
 
     const request = { time, caller, server, connection: this.number, kind, ids: union(content.ids, reading.ids) };
     if (isPush) return { request: { ...request, pushed: true }, reading };
-    return { request: { ...request, transaction: this.#transaction?.number }, reading };
+    const { shown } = message;
+    return {
+      request: { ...request, ...(shown !== undefined && { shown }), transaction: this.#transaction?.number },
+      reading,
+    };
   }
 
   /** The request to which an answer belongs. Undefined if that request was not seen. */

@@ -35,6 +35,8 @@ export type TracedRequest = {
   readonly connection: number;
   /** Such as "DELETE FROM outbox WHERE id = ?", "BRPOP jobs" or "POST /orders/?". */
   readonly kind: string;
+  /** What people read in place of the kind, such as the keys of a script. Only kinds are ever compared. */
+  readonly shown?: string | undefined;
   /** The submitted ids that the request or its answer has named. */
   readonly ids: readonly number[];
   /** A number that only the requests of this transaction have. Absent outside of transactions. */

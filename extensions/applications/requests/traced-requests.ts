@@ -11,6 +11,7 @@ const requestSchema: v.GenericSchema<TracedRequest> = v.object({
   server: v.string(),
   connection: v.number(),
   kind: v.string(),
+  shown: v.optional(v.string()),
   ids: v.array(v.number()),
   transaction: v.optional(v.number()),
   pushed: v.optional(v.literal(true)),

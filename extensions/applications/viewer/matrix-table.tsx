@@ -65,9 +65,9 @@ function cellAfterKey(key: string, places: Places, chosen: number): number | und
 }
 
 function StepHeader({ step, windows }: MatrixRow) {
-  const { caller, server, kind, nth } = step;
+  const { caller, server, kind, shown = kind, nth } = step;
   return (
-    <th scope="row" title={kind}>
+    <th scope="row" title={shown}>
       <span class="matrix-step">
         <span class="matrix-windows">
           {windows.map((find) => (
@@ -81,7 +81,7 @@ function StepHeader({ step, windows }: MatrixRow) {
           {caller} {isWebhook(step) ? "←" : "→"} {titleOfLifeline(server)}
           {nth > 1 && `, no. ${nth}`}
         </span>
-        <code>{abbreviated(kind, maxKindLength)}</code>
+        <code>{abbreviated(shown, maxKindLength)}</code>
       </span>
     </th>
   );

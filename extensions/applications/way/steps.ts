@@ -120,7 +120,7 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
     timeNs: Math.max(submittedNs, momentOf(request, submittedNs)),
     ...(pushed ? { from: server, to: caller } : { from: caller, to: server }),
     // The diagram shows what a commit follows, so its name need not say that.
-    text: kind.replace(/^COMMIT after .*/, "COMMIT"),
+    text: redacted(request.shown ?? kind).replace(/^COMMIT after .*/, "COMMIT"),
     kind,
     answer: answer && redacted(answer.summary),
     hasFailed: answer?.summary.startsWith("error"),

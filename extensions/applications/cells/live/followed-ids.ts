@@ -74,10 +74,10 @@ export class FollowedId {
 
   /** Notes a step, and returns the hit that is due at it, if any. */
   take(exchange: Exchange, hasRequest: boolean, timeMs: number): Hit | undefined {
-    const { caller, server, kind } = exchange;
+    const { caller, server, kind, shown } = exchange;
     const leg = this.#legs.at(-1) ?? [];
     const earlier = leg.filter((sighting) => nameOfStep(sighting.step) === nameOfStep(exchange));
-    const step = { caller, server, kind, nth: earlier.length + 1 };
+    const step = { caller, server, kind, ...(shown !== undefined && { shown }), nth: earlier.length + 1 };
     this.node = exchange.node;
     this.seenMs = timeMs;
     // An id that is polled for ever must not fill the memory.

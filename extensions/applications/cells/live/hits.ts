@@ -157,6 +157,7 @@ export class Hits {
       caller: this.#tierOf(link.from),
       server: this.#tierOf(link.to),
       kind: redacted(kind),
+      ...(request.shown !== undefined && { shown: redacted(request.shown) }),
       node: link.from,
       errorCount: errors.length,
       isRead: passage.isRead,

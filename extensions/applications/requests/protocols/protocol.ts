@@ -16,6 +16,8 @@ export type Message =
   | ({
       readonly type: "request";
       readonly kind: string;
+      /** What people read in place of a kind that tells them little. */
+      readonly shown?: string | undefined;
       readonly isOneWay?: boolean;
       /** The errors that the real server could give this request. Of two with the same error, the first is the more usual. */
       readonly refusals?: readonly Refusal[];

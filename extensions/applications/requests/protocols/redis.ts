@@ -1,7 +1,7 @@
 // The protocol of Redis and Valkey, RESP 2 and 3.
 //
 // A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script is told from
-// others by the start of its hash. All commands from MULTI to EXEC are one request, because they take effect together.
+// others by the start of its hash, and is shown by its keys. All commands from MULTI to EXEC are one request, because they take effect together.
 import { createHash } from "node:crypto";
 import {
   ignored,
@@ -19,6 +19,7 @@ import { ValueReader, type Value } from "./resp.js";
 /** The commands that set a connection up. They may hold a password, so their kind has none of their arguments. */
 const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
 const maxNamedCommands = 8;
+const maxShownKeys = 8;
 const maxValues = 1_024;
 
 const isScript = (command: string): boolean => /^(?:EVAL|FCALL)/.test(command);
@@ -32,6 +33,19 @@ function kindOfScript(command: string, [script = "", keyCount = "0", firstKey = 
     ? script
     : createHash("sha1").update(script.replaceAll(valueInScript, "?"), "latin1").digest("hex");
   return `EVAL ${hash.slice(0, 7)} ${keyCount === "0" ? "" : nameWithoutValues(firstKey)}`.trim();
+}
+
+/** Shows a script by its keys, as in "EVAL bull:mails:{wait, active, ?:lock}". Returns undefined if it has none. */
+function shownScript([, keyCount, ...rest]: readonly string[]): string | undefined {
+  const keys = [...new Set(rest.slice(0, Math.min(Number(keyCount), maxValues)).map(nameWithoutValues))];
+  const [first] = keys;
+  if (first === undefined) return undefined;
+  if (keys.length === 1) return `EVAL ${first}`;
+
+  const prefixes = Array.from(first.matchAll(/:/g), ({ index }) => first.slice(0, index + 1));
+  const prefix = prefixes.findLast((start) => keys.every((key) => key.startsWith(start))) ?? "";
+  const names = keys.slice(0, maxShownKeys).map((key) => key.slice(prefix.length));
+  return `EVAL ${prefix}{${names.join(", ")}${keys.length > maxShownKeys ? ", …" : ""}}`;
 }
 
 /** A word names the number that follows it, as the field of a hash or the key of a list does. */
@@ -78,8 +92,8 @@ class RedisDecoder implements Decoder {
   readonly #commands = new ValueReader();
   readonly #replies = new ValueReader();
   readonly #refusals = new RedisRefusals();
-  /** The kinds of the commands since MULTI, or null outside of a transaction. */
-  #queued: Set<string> | null = null;
+  /** The kinds of the commands since MULTI, each with how it is shown, or null outside of a transaction. */
+  #queued: Map<string, string> | null = null;
   /** For each unanswered command, whether its reply ends a request. */
   readonly #endsRequest: boolean[] = [];
   #hasSubscribed = false;
@@ -117,15 +131,17 @@ class RedisDecoder implements Decoder {
       return { type: "request", kind, isOneWay: true };
     }
 
-    if (command === "MULTI") this.#queued = new Set();
+    const shown = (command.startsWith("EVAL") ? shownScript(args) : undefined) ?? kind;
+    if (command === "MULTI") this.#queued = new Map();
     const queued = this.#queued;
     const endsRequest = queued === null || ["EXEC", "DISCARD", "RESET"].includes(command);
     this.#endsRequest.push(endsRequest);
-    if (!endsRequest) return void queued.add(kind);
+    if (!endsRequest) return void queued.set(kind, shown);
 
     this.#queued = null;
-    const earlier = [...(queued ?? [])].slice(0, maxNamedCommands);
-    return { type: "request", kind: [...earlier, kind].join("; ") };
+    const named = [...[...(queued ?? [])].slice(0, maxNamedCommands), [kind, shown]];
+    const whole = { kind: named.map(([name]) => name).join("; "), shown: named.map(([, text]) => text).join("; ") };
+    return { type: "request", kind: whole.kind, ...(whole.shown !== whole.kind && { shown: whole.shown }) };
   }
 
   #answerOf(value: Value): Message | undefined {
