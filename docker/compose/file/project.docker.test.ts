@@ -1,8 +1,9 @@
-// Reads files as people write them, through the real Docker Compose. It starts no container.
+// Reads files as people write them, through the real Docker Compose. It starts no service.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { temporaryFolder } from "../../../test/testing/minos.js";
+import { connectEngine } from "../../index.js";
 import { describeWithCompose } from "../testing/tiny-project.js";
 import { readProject } from "./project.js";
 
@@ -28,6 +29,23 @@ await describeWithCompose("the project of a compose file", () => {
     expect(project.roles).toMatchObject({ nodes: ["a", "b", "c"], servers: ["b"], leaseMs: 9_000 });
     expect(project.model.services).toMatchObject({ a: { environment: { SYNC: "off" } }, c: { image: "other" } });
     expect(project.notes).toEqual([expect.stringMatching(/compose\.yml with .*override\.yml with .*minos\.yml$/)]);
+  });
+
+  test("a build after a change of the project takes the place of the image before", async () => {
+    const file = write({ "compose.yml": "services: { a: { build: . } }", Dockerfile: "FROM scratch\nCOPY . /app" });
+    const build = async (text: string) => {
+      writeFileSync(join(dirname(file), "hunt.log"), `${file} ${text}`);
+      const project = await readProject(file);
+      await project.build();
+      const image = connectEngine().getImage(project.model.services["a"]?.image ?? "");
+      return connectEngine().getImage((await image.inspect()).Id);
+    };
+
+    const first = await build("first");
+    const second = await build("second");
+    onTestFinished(() => second.remove());
+
+    await expect(first.inspect()).rejects.toMatchObject({ statusCode: 404 });
   });
 
   test("Compose's warning about an unset variable is passed on, once", async () => {

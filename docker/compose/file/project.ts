@@ -304,6 +304,7 @@ async function buildImages(call: Project["call"], model: Model, progress?: Progr
     services[name] = { ...service, build: await withoutResults(service.build ?? {}, join(folder.path, name)) };
   }
 
+  const earlier = await Promise.all(distinct.keys().map((image = "") => inspectImage(image)));
   const args = ["build", ...distinct.values()];
   const { isOk, output, errors } = await call(args, { ...model, services }, progress);
   if (!isOk)
@@ -312,4 +313,14 @@ async function buildImages(call: Project["call"], model: Model, progress?: Progr
       "`docker compose build` shows the whole output",
       [...linesOf(output), ...errors].slice(-maxQuotedLines),
     );
+  for (const image of earlier) if (image !== null) await removeIfReplaced(image.Id);
+}
+
+/**
+ * With `COPY . .`, each edit of the client and each log in the project makes a new image, and the one before loses its
+ * name. The engine refuses to remove it while another run has a container of it, and `minos clean` then does that later.
+ */
+async function removeIfReplaced(id: string): Promise<void> {
+  if ((await inspectImage(id))?.RepoTags.length !== 0) return;
+  await callEngine(`remove ${id}`, () => connectEngine().getImage(id).remove()).catch(() => undefined);
 }
