@@ -92,7 +92,13 @@ export async function writeRoles(
     if (played.length > 0) add(`x-minos:\n${outsideField(played)}`);
 
     const kept = "kept     the roles in your x-minos; remove them to let Minos guess again";
-    return [...describeRoles(project.roles), ...notesOnLinks(project), kept, ...refused.describe(played), ...leftToUser];
+    return [
+      ...describeRoles(project.roles),
+      ...notesOnLinks(project),
+      kept,
+      ...refused.describe(played),
+      ...leftToUser,
+    ];
   }
 
   const observations = await watch(described);

@@ -93,7 +93,7 @@ export class OutsideRedirects {
   }
 
   async #redirectAll({ services, filters }: StartedProject, options: StartOptions): Promise<void> {
-    const { outside, serviceNames } = this.project.roles;
+    const { outside, serviceNames, nodes, others } = this.project.roles;
     const mocks = await allOrFirstError(
       outside.mocks.map((name) =>
         untilListening(
@@ -105,9 +105,11 @@ export class OutsideRedirects {
       ),
     );
 
+    const isJob = (name: string): boolean => ![...nodes, ...others].includes(name);
     const dialledBy = (caller: string): readonly Dialled[] => {
       const networks = Object.keys(filters.get(caller)?.NetworkSettings.Networks ?? {});
-      const ofMocks = mocks.flatMap(({ name, ports }) =>
+      // A job may be what sets a mock up, and those calls are no effects.
+      const ofMocks = (isJob(caller) ? [] : mocks).flatMap(({ name, ports }) =>
         networks.flatMap((network) => {
           const host = filters.get(name)?.NetworkSettings.Networks[network]?.IPAddress;
           const service = serviceNames[name] ?? name;

@@ -16,6 +16,7 @@ import { disksOf } from "./data.js";
 import {
   escapeDollars,
   hasOwnNetwork,
+  jobsOf,
   mapValues,
   namespaceOwnerOf,
   without,
@@ -82,7 +83,9 @@ export function callersOfOutside({ model, roles }: DerivationOptions["project"])
   const { mocks, played } = roles.outside;
   if (mocks.length + played.length === 0) return [];
 
-  const names = [...roles.nodes, ...roles.others.map(nodeName)];
+  // A job must reach a played host, as a seed does that creates products at Stripe.
+  const jobs = played.length === 0 ? [] : jobsOf(model);
+  const names = [...new Set([...roles.nodes, ...roles.others, ...jobs])].map(nodeName);
   return names.filter((name) => !mocks.includes(name) && hasOwnNetwork(model.services[name]));
 }
 
