@@ -28,6 +28,7 @@ import { readProject, type Project, type ProgressOptions } from "./file/project.
 import type { Roles } from "./file/roles.js";
 import { learnSecretsOf } from "./file/inputs.js";
 import { describeProjectClient, type ComposeOptions } from "./composed.js";
+import { writableMountsOf } from "./trust/trust.js";
 
 /** How long the services are watched after the boot. In this time, one-off tasks end and slower replicas come up. */
 const watchMs = 10_000;
@@ -240,7 +241,7 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
     hasEnded: State.Status === "exited" && State.ExitCode === 0,
     ports: [...new Set(listening[name]?.map(({ localPort }) => String(localPort)))],
     dials: Object.keys(states).filter((other) => other !== name && dials(name, other)),
-    volumes: Mounts.filter(({ RW }) => RW).map(({ Destination }) => Destination),
+    volumes: writableMountsOf({ Mounts }).map(({ Destination }) => Destination),
     answersClient: answeringClient.includes(name),
   }));
 }

@@ -30,6 +30,7 @@ import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 import { ServiceDisks } from "./service-disks.js";
 import { rejectFileAccess } from "./unsupported.js";
 import { endedAtBoot } from "./start.js";
+import { writableMountsOf } from "./trust/trust.js";
 
 export interface ServiceNodeOptions extends ContainerNodeOptions {
   /** The engine's description of the container when it became ready. */
@@ -274,7 +275,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   /** Copies each writable volume into `directory`, below the path that the volume has in the container. */
   async copyVolumes(directory: string): Promise<void> {
-    for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
+    for (const { Destination: path } of writableMountsOf(this.inspection)) {
       if (path === assertionsInside || path === bootReportsInside) continue;
       const action = `copy ${path} of ${this.node}`;
       const archive = await callEngine(action, () => this.container().getArchive({ path }));

@@ -7,6 +7,7 @@ import { mapValues, without, type Model, type Service } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import type { ServiceNode } from "./service-node.js";
 import type { StartOptions } from "./start.js";
+import { writableMountsOf } from "./trust/trust.js";
 
 /** Returns the `upgradeTo` of a compose file's system. A "step" is one version to upgrade to, and here an image. */
 export const upgradeToImage =
@@ -83,7 +84,7 @@ export class ServiceVersions extends RealVersions {
     // A node needs a mount that outlasts its container. Mounts below /dev do not count, because they hold no data, but
     // only such files as the one to which Minos lets nodes write their assertions.
     const lastingMountsOf = (node: NodeName) =>
-      member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
+      writableMountsOf(member(node).inspection).filter(({ Type }) => Type !== "tmpfs");
     const nodeWithoutVolume = this.cluster.nodes.find((node) =>
       lastingMountsOf(node).every((mount) => mount.Destination.startsWith("/dev/")),
     );

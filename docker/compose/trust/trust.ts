@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type Docker from "dockerode";
 import { processFolder, requireBooted } from "../../../cluster/index.js";
 import { escapeDollars, hasOwnNetwork, namespaceOwnerOf, type Model, type Mount, type Service } from "../file/model.js";
 import type { Project } from "../file/project.js";
@@ -19,6 +20,12 @@ function trustingServices({ model, roles }: Project): readonly string[] {
     isSealed(name, service) && !isMock(name) && name !== roles.client ? name : [],
   );
 }
+
+const prefixOfFolders = (): string => join(processFolder(), "trust-");
+
+/** The mounts of a container into which it can write its data. The copies of its bundles are writable too, but hold none. */
+export const writableMountsOf = ({ Mounts }: Pick<Docker.ContainerInspectInfo, "Mounts">) =>
+  Mounts.filter(({ RW, Source }) => RW && !Source.startsWith(prefixOfFolders()));
 
 export class Trust {
   #folder: string | null = null;
@@ -61,7 +68,7 @@ export class Trust {
 
   /** Each mount has a file of its own and is writable, because many entry points change the owner of all their files. */
   #mountOf(path: string, content: Buffer | string): Mount {
-    this.#folder ??= mkdtempSync(join(processFolder(), "trust-"));
+    this.#folder ??= mkdtempSync(prefixOfFolders());
     const source = join(this.#folder, randomUUID());
     writeFileSync(source, content);
     chmodSync(source, 0o644);
