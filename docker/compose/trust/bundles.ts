@@ -38,11 +38,12 @@ const bundleVariables = [
   "GRPC_DEFAULT_SSL_ROOTS_FILE_PATH",
   "DENO_CERT",
 ];
-/** The names that systems, certifi, Stripe, Twilio, botocore, httplib2, gRPC and the JDK give their bundles. */
-const namePatterns = ["*cacert*", "*ca[-_]cert*", "*ca[-_]bundle*", "cert.pem", "roots.pem"];
+/** The paths at which systems, certifi, Stripe, Twilio, botocore, httplib2, gRPC and the JDK keep their bundles. */
+const pathPatterns = ["*/ssl/cert.pem", "*/roots.pem", "*/cacerts"];
+const namePatterns = ["cacert", "ca[-_]cert", "ca[-_]bundle"].flatMap((name) =>
+  ["pem", "crt", "txt"].map((suffix) => `*${name}*.${suffix}`),
+);
 const systemBundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
-/** `find` counts in blocks of 512 bytes. A bundle of public authorities has 100 to 700 KB. */
-const sizeTests = ["-size", "+40", "-size", "-8000"];
 const maxFileBytes = 4 * 2 ** 20;
 const maxFiles = 100;
 const searchTimeoutMs = 120_000;
@@ -60,13 +61,16 @@ function mountsToSearch({ volumes = [] }: Service, { project }: SearchOptions): 
 
 function searcherFor(name: string, service: Service, options: SearchOptions): Service {
   const volumes = mountsToSearch(service, options);
-  const names = namePatterns.flatMap((pattern) => ["-o", "-name", pattern]).slice(1);
+  const tests = [
+    ...pathPatterns.flatMap((pattern) => ["-o", "-path", pattern]),
+    ...namePatterns.flatMap((pattern) => ["-o", "-name", pattern]),
+  ].slice(1);
   const starts = ["/", ...volumes.map(({ target }) => target)];
   const kept = ["image", "platform", "pull_policy", "environment", "working_dir", "secrets", "configs"];
   return {
     ...Object.fromEntries(Object.entries(service).filter(([field]) => kept.includes(field))),
     volumes,
-    entrypoint: ["find", ...starts, "-xdev", "-type", "f", "(", ...names, ")", ...sizeTests],
+    entrypoint: ["find", ...starts, "-xdev", "-type", "f", "(", ...tests, ")"],
     command: [],
     user: "0:0",
     tty: true,
