@@ -20,8 +20,8 @@ await describeWithCompose("services in an internal network", () => {
 
     const results = temporaryFolder();
     const target = { by: "name", nodes: ["queue"] };
-    const fault = { kind: "error-answers", of: "services", target, at_ms: 500, for_ms: 2_000 };
-    const plan = lenientPlan({ faults: [fault], time_limit_ms: 3_000, rate_per_s: 20 });
+    const fault = { kind: "error-answers", of: "services", target, at_ms: 500, for_ms: 3_000 };
+    const plan = lenientPlan({ faults: [fault], time_limit_ms: 4_000, rate_per_s: 20 });
     const system = ["--compose", "compose.yaml,internal.yaml", "--client", "python3 ../applications/client.py"];
     const environment = { NODE_IMAGE: await nodeImage(), MOCK_PORT: String(port) };
 
