@@ -209,7 +209,7 @@ export function startInHost(args: readonly string[], options: Omit<ProcessOption
         for (const line of message.text.replace(/\n$/, "").split("\n")) options.onLine?.(line);
         return;
       case "ended":
-        return end({ code: message.code, document: (parsedJson(message.stdout) ?? null) as CommandResult["document"] });
+        return end({ code: message.code, document: parsedJson(message.stdout) ?? null });
       case "judge-died":
         return end({ code: null, signal: message.signal, document: null, isCleanedUp: true });
     }

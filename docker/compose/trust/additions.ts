@@ -26,8 +26,10 @@ function withAuthority(content: Buffer, authority: string, javaPassword: string)
   return certificates.length === 0 ? null : storeOf([...certificates, new X509Certificate(authority)], javaPassword);
 }
 
+/** RFC 7468 fixes this line. */
+const endOfCertificate = "-----END CERTIFICATE-----";
 /** The source of a program may embed certificates too, but it does not end with one. */
-const isPem = (content: Buffer): boolean => content.toString("latin1").trimEnd().endsWith("-----END CERTIFICATE-----");
+const isPem = (content: Buffer): boolean => content.toString("latin1").trimEnd().endsWith(endOfCertificate);
 /** JKS begins with the bytes FE ED, and PKCS #12 with a sequence. */
 const isJavaStore = ([first]: Buffer): boolean => first === 0xfe || first === 0x30;
 

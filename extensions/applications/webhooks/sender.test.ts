@@ -30,7 +30,10 @@ const correct: Handler = async (id, { charged, ledger }) => {
   return undefined;
 };
 const booksEach: Handler = async (id, { ledger }) => void ledger.push(id);
-const dropsUnknown: Handler = async (id, shop) => void (await correct(id, shop));
+const dropsUnknown: Handler = async (id, shop) => {
+  await correct(id, shop);
+  return undefined;
+};
 const races: Handler = async (id, { ledger }) => {
   const isNew = !ledger.includes(id);
   await delay(1);

@@ -8,9 +8,10 @@ export function serve(addresses, perform) {
     const [host, port] = address.split(":");
     createServer({ noDelay: true }, (socket) => {
       socket.on("error", () => undefined);
+      const answer = async (line) => socket.write(`${JSON.stringify((await perform(JSON.parse(line))) ?? null)}\n`);
       createInterface({ input: socket })
         .on("error", () => undefined)
-        .on("line", async (line) => socket.write(`${JSON.stringify((await perform(JSON.parse(line))) ?? null)}\n`));
+        .on("line", (line) => void answer(line));
     }).listen(Number(port), host);
   }
 }

@@ -60,11 +60,11 @@ export async function certify(hostnames: readonly string[]): Promise<Certificate
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension(hostnames.map((value) => ({ type: "dns", value }))),
+      new x509.SubjectAlternativeNameExtension(hostnames.map((value) => ({ type: x509.DNS, value }))),
       await x509.AuthorityKeyIdentifierExtension.create(authorityKeys.publicKey),
     ],
   });
 
-  const key = KeyObject.from(serverKeys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const key = KeyObject.from(serverKeys.privateKey).export({ type: "pkcs8", format: "pem" });
   return { authority: `${authority.toString("pem")}\n`, server: { cert: server.toString("pem"), key } };
 }

@@ -5,7 +5,9 @@ const maxUnsyncedWrites = 8;
 /** A change is a name with its new value, or with null for a deletion. */
 function changed(entries, changes) {
   const merged = Object.entries({ ...entries, ...Object.fromEntries(changes) });
-  return Object.fromEntries(merged.filter(([, value]) => value !== null).toSorted());
+  return Object.fromEntries(
+    merged.filter(([, value]) => value !== null).toSorted(([first], [second]) => (first < second ? -1 : 1)),
+  );
 }
 
 function writeOf(count, { isSynced }) {
