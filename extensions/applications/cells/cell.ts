@@ -4,7 +4,8 @@
 //   api > db: INSERT INTO orders …           ok             ok            ok             ok
 //   api > queue: LPUSH jobs                  lost           lost          ok             lost
 //   worker > outside: POST /mails            ok             ·             ok             ok
-import { isKindOfWebhook, type WebhookTrouble } from "../webhooks/events.js";
+import type { WebhookTrouble } from "../webhooks/events.js";
+import { isKindOfWebhook } from "../webhooks/kind.js";
 
 /** The server of the steps that are calls to the outside service. No service of a compose file can have this name. */
 export const outsideServer = "the outside service";

@@ -9,7 +9,7 @@
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import { canonical, type CauseWindow } from "../../../checker/index.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
-import { kindOfWebhook } from "../webhooks/events.js";
+import { kindOfWebhook } from "../webhooks/kind.js";
 import { isRefusal } from "./events.js";
 
 /** So many later ids are compared. A single one may have been in the same batch as the lost id, or be late itself. */

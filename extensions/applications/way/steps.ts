@@ -10,7 +10,8 @@ import { momentOf, type RequestIndex } from "./requests.js";
 import { clientLifeline, serviceLifeline, type Interference, type Step } from "./way.js";
 import type { ServiceCall, ServiceTrouble } from "../effects/events.js";
 import type { TracedRequest } from "../requests/events.js";
-import { kindOfWebhook, type WebhookTrouble } from "../webhooks/events.js";
+import type { WebhookTrouble } from "../webhooks/events.js";
+import { kindOfWebhook } from "../webhooks/kind.js";
 
 const droppedAnswer: Interference = {
   caption: "It arrived, but Minos dropped the answer and the connection",

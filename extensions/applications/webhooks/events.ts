@@ -48,9 +48,3 @@ export const webhookDelivered = defineEvent<WebhookDelivery>({
   detail: object<WebhookDelivery>({ event: isString, node: isString, began_ns: isNumber, error: optional(isString) }),
   mark: () => "none",
 });
-
-const beforeRoute = "webhook of ";
-
-/** What a webhook is called as a step of an id. A route begins with a method in capitals, so no call has such a name. */
-export const kindOfWebhook = (route: string): string => `${beforeRoute}${route}`;
-export const isKindOfWebhook = (kind: string): boolean => kind.startsWith(beforeRoute);

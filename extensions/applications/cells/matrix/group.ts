@@ -29,7 +29,7 @@ import {
   type Hit,
   type WayStep,
 } from "../cell.js";
-import { kindOfWebhook } from "../../webhooks/events.js";
+import { kindOfWebhook } from "../../webhooks/kind.js";
 import { keyOfSymptom, type Attempt, type JudgedCell } from "./attempts.js";
 import { stepsOfCaller, type TakenStep, type UsualStep, type UsualWay } from "./ways.js";
 
