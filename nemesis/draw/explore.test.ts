@@ -193,6 +193,7 @@ const offers = new Map(
     takingAll,
     election,
     application,
+    { ...application, system: { ...application.system, functions: ["submit", "webhook"] } },
     { ...limits, hasPlatform: true },
     { ...limits, workload: allWorkloads().get("register") },
   ].map((other) => [other, namesFor(other)]),

@@ -145,7 +145,7 @@ test("the client gets the first call of each id, with the provider's answer", as
     route: "POST /charges",
     path: "/charges",
     call: { order: String(ids[0]) },
-    answer: { status: "succeeded", id: "call_1" },
+    answer: { ok: true, status: "succeeded", id: "call_1" },
   });
 });
 
