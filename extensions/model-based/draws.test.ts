@@ -15,5 +15,6 @@ test("a seed draws the same calls in every version", async () => {
   await run.trial();
 
   const inputs = run.requests.flatMap(({ function: name, input }) => (name === "add" ? [input] : []));
-  expect(inputs.slice(-6)).toEqual([7439, 4958, 5971, 6177, 8873, 9759]);
+  // How many calls surround this series depends on the pace of the writers.
+  expect(inputs.join()).toContain([9281, 253, 9273, 5279, 7439, 4958, 5971, 6177, 8873, 9759].join());
 });
