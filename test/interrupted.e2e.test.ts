@@ -15,8 +15,9 @@ test("the run of a killed campaign ends by itself, with a verdict", async () => 
   const { child } = startMinos(["campaign", ...long, "--seed", "1..2", "--parallel", "1"], { cwd });
   await expect.poll(() => namesIn(cwd), patient).toContain("history.jsonl");
   child.kill("SIGKILL");
+  // The run is judged after its nodes have ended, by a process whose command does not name the folder.
+  await expect.poll(() => namesIn(cwd), patient).toContain("verdict.json");
   await expect.poll(() => processesWith(cwd), patient).toEqual([]);
-  expect(namesIn(cwd)).toContain("verdict.json");
 });
 
 test("Ctrl-C just after a run's verdict keeps the violation in the campaign's result", async () => {
