@@ -101,7 +101,8 @@ const standardCauses = {
     meaning:
       "A check saw a violation while the run went on, but the run's process was killed before its verdict. The history " +
       "alone can neither confirm that violation nor excuse it.",
-    advice: "repeat the run from the plan.json in its folder; dmesg shows whether the kernel's OOM killer has ended the process",
+    advice:
+      "repeat the run from the plan.json in its folder; dmesg shows whether the kernel's OOM killer has ended the process",
   },
   "call-interrupted": {
     owner: "setup",

@@ -20,7 +20,7 @@ interface Placeholders {
 }
 
 /** The least that libraries take for a success. Most only parse the answer, and some look for `ok` or for a token. */
-function usualAnswer(request: ServiceRequest): NonNullable<RouteRule["answer"]> {
+function usualAnswer(request: ServiceRequest): object | string {
   const fields = fieldsOf(request);
   if (asksForToken(fields)) return { access_token: "token_{{call}}", token_type: "Bearer", expires_in: 86_400 };
 

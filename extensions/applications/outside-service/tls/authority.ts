@@ -60,7 +60,9 @@ export async function certify(hostnames: readonly string[]): Promise<Certificate
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension(hostnames.map((value) => ({ type: x509.DNS, value }))),
+      new x509.SubjectAlternativeNameExtension(
+        hostnames.map((value): x509.JsonGeneralName => ({ type: x509.DNS, value })),
+      ),
       await x509.AuthorityKeyIdentifierExtension.create(authorityKeys.publicKey),
     ],
   });

@@ -39,7 +39,7 @@ for (;;) {
   const orders = (await claimOrders().catch(report)) ?? [];
   for (const order of orders.filter(({ id }) => !inFlight.has(id))) {
     inFlight.add(order.id);
-    charge(order)
+    void charge(order)
       .catch(report)
       .then(() => finished.push(order.id));
   }
