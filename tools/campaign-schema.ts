@@ -149,7 +149,7 @@ function campaignSchema(): Schema {
 }
 
 export function campaignSchemaText(): string {
-  return JSON.stringify(campaignSchema());
+  return `${JSON.stringify(campaignSchema(), null, 2)}\n`;
 }
 
 /** The schema of a stored plan.json, with the help of each option. */
@@ -162,5 +162,5 @@ export function planSchemaText(): string {
   const description =
     "A run's plan.json. A plan file may leave fields out (docs/plans.md); fault.schema.json describes each fault. Made by tools/generated-docs.ts.";
   const head = { $id: "plan.schema.json", title: "Plan", description };
-  return JSON.stringify({ ...head, ...schema, properties: Object.fromEntries(described) });
+  return `${JSON.stringify({ ...head, ...schema, properties: Object.fromEntries(described) }, null, 2)}\n`;
 }

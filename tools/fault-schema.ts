@@ -1,32 +1,9 @@
 // The JSON Schemas of faults and of compositions, made from the fields that the parser reads.
-import { isDeepStrictEqual } from "node:util";
-import { toJsonSchema, type JsonSchema } from "@valibot/to-json-schema";
+import { toJsonSchema } from "@valibot/to-json-schema";
 import * as v from "valibot";
 import { compositions, builtInKinds, group, listedFields, target, trialSchema, withTimes } from "../nemesis/index.js";
 
 type Described = { readonly schema: v.GenericSchema; readonly description: string };
-
-/** States the optional fields that all alternatives share only once. Each alternative still refuses any other field. */
-function withSharedFields({ anyOf = [], ...schema }: JsonSchema): JsonSchema {
-  // A kind with variants, such as a partition, counts as one alternative for each.
-  const alternatives = (anyOf as readonly JsonSchema[]).flatMap(({ oneOf = [{}], ...kind }) =>
-    (oneOf as readonly JsonSchema[]).map((variant): JsonSchema => ({ ...variant, ...kind })),
-  );
-  const shared = Object.entries(alternatives[0]?.properties ?? {}).filter(([name, field]) =>
-    alternatives.every(
-      ({ properties, required }) => isDeepStrictEqual(properties?.[name], field) && !required?.includes(name),
-    ),
-  );
-  if (alternatives.length < 2 || shared.length === 0) return { anyOf, ...schema };
-
-  const names = shared.map(([name]) => name);
-  const withoutShared = ({ properties = {}, ...alternative }: JsonSchema): JsonSchema => ({
-    ...alternative,
-    properties: Object.fromEntries(Object.entries(properties).filter(([name]) => !names.includes(name))),
-    patternProperties: { [`^(${names.join("|")})$`]: true },
-  });
-  return { type: "object", properties: Object.fromEntries(shared), anyOf: alternatives.map(withoutShared), ...schema };
-}
 
 function schemaText(
   file: string,
@@ -44,7 +21,7 @@ function schemaText(
   });
   const $schema = "https://json-schema.org/draft/2020-12/schema";
   const made = `${description} Made by tools/generated-docs.ts.`;
-  return JSON.stringify({ $schema, $id: file, title, description: made, ...withSharedFields(schema) });
+  return `${JSON.stringify({ $schema, $id: file, title, description: made, ...schema }, null, 2)}\n`;
 }
 
 export const faultSchemaText = (): string =>

@@ -7,6 +7,6 @@ import "../extensions/list.js";
 // The conformance suite compares its own page, so that it runs only once.
 const pages = Object.entries(generatedDocs).filter(([path]) => path !== "test/conformance/README.md");
 
-test.each(pages)("%s is up to date (npx tsx tools/generated-docs.ts)", async (path, make) => {
-  expect(readFileSync(path, "utf8")).toBe(await make());
+test.each(pages)("%s is up to date (npx tsx tools/generated-docs.ts)", (path, make) => {
+  expect(readFileSync(path, "utf8")).toBe(make());
 });

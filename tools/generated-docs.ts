@@ -3,7 +3,6 @@
 import "../extensions/install.js";
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { format } from "oxfmt";
 import { requirementNames, requirementTable, measureIds } from "../checker/index.js";
 import { forwardingPage, movedPages } from "../site/moved.js";
 import { runOptions } from "../run/index.js";
@@ -85,13 +84,7 @@ function mutantsReadme(): string {
   });
 }
 
-/** Puts each small object of a schema on one line, as in the schemas that are written by hand. */
-const formatted = (makeText: () => string) => async (): Promise<string> => {
-  const { code } = await format("schema.json", makeText(), { printWidth: 120 });
-  return code;
-};
-
-export const generatedDocs: Readonly<Record<string, () => string | Promise<string>>> = {
+export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
   "docs/causes.md": causesDocument,
@@ -101,11 +94,11 @@ export const generatedDocs: Readonly<Record<string, () => string | Promise<strin
   "docs/api.md": apiDocument,
   "docs/faults.md": faultsDocument,
   "docs/fault-kinds.md": faultKindsDocument,
-  "docs/schemas/campaign.schema.json": formatted(campaignSchemaText),
-  "docs/schemas/plan.schema.json": formatted(planSchemaText),
-  "docs/schemas/fault.schema.json": formatted(faultSchemaText),
-  "docs/schemas/trial.schema.json": formatted(trialSchemaText),
-  "docs/schemas/composition.schema.json": formatted(compositionSchemaText),
+  "docs/schemas/campaign.schema.json": campaignSchemaText,
+  "docs/schemas/plan.schema.json": planSchemaText,
+  "docs/schemas/fault.schema.json": faultSchemaText,
+  "docs/schemas/trial.schema.json": trialSchemaText,
+  "docs/schemas/composition.schema.json": compositionSchemaText,
   "docs/workloads.md": () => workloadsDocument(allWorkloads().values()),
   "docs/systems.md": systemsPage,
   "bench/SYSTEMS.md": resultsPage,
@@ -125,7 +118,7 @@ export const generatedDocs: Readonly<Record<string, () => string | Promise<strin
 const invoked = process.argv[1];
 if (invoked !== undefined && resolve(invoked) === resolve("tools/generated-docs.ts")) {
   for (const [path, make] of Object.entries(generatedDocs)) {
-    writeFileSync(path, await make());
+    writeFileSync(path, make());
     console.log(path);
   }
 }

@@ -156,18 +156,10 @@ function msgpackrFile(): string {
 }
 
 /**
- * Bundles msgpackr into dist/, to be published with Minos. Users can then build patched copies of the store without
+ * Copies msgpackr into dist/, to be published with Minos. Users can then build patched copies of the store without
  * installing msgpackr and its native addon.
  */
 export async function copyCodec(): Promise<void> {
-  const esbuild = await import("esbuild");
-  await esbuild.build({
-    entryPoints: [join(installedCodecDirectory(), "index.js")],
-    outdir: copiedCodecDirectory(),
-    bundle: true,
-    format: "esm",
-    minifyWhitespace: true,
-    lineLimit: 120,
-  });
-  await fs.cp(join(installedCodecDirectory(), "LICENSE"), join(copiedCodecDirectory(), "LICENSE"));
+  for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "scan.js", "LICENSE"])
+    await fs.cp(join(installedCodecDirectory(), file), join(copiedCodecDirectory(), file));
 }
