@@ -102,11 +102,18 @@ function callOf({ node }: Declared, name: string): string {
 }
 
 function parametersOf(params: readonly ParamPattern[]): string {
-  const parameters = params.map((one) => {
-    const target = one.type === "RestElement" ? one.argument : one.type === "AssignmentPattern" ? one.left : one;
+  const parameters = params.map((declared) => {
+    const target =
+      declared.type === "RestElement"
+        ? declared.argument
+        : declared.type === "AssignmentPattern"
+          ? declared.left
+          : declared;
     const parameter = target.type === "Identifier" ? target.name : "options";
-    if (one.type === "RestElement") return `...${parameter}`;
-    return one.type === "AssignmentPattern" || ("optional" in one && one.optional) ? `${parameter}?` : parameter;
+    if (declared.type === "RestElement") return `...${parameter}`;
+    return declared.type === "AssignmentPattern" || ("optional" in declared && declared.optional)
+      ? `${parameter}?`
+      : parameter;
   });
   return parameters.join(", ");
 }

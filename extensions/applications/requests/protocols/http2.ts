@@ -27,7 +27,7 @@ const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const defaultTableSize = 4_096;
 const maxOpenStreams = 10_000;
 const maxBodyBytes = 65_536;
-/** These headers hold no value of the application, but some of them look like a generated key. */
+/** Matches the headers of the protocol itself, which hold no value of the application, although some look like a generated key. */
 const technicalHeader = /^(?::(?!path)|grpc-|content-|accept|user-agent$|te$|date$|authorization$)/;
 
 /** What a frame has completed. */
