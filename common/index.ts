@@ -11,6 +11,7 @@ export * from "./installed-extensions.js";
 export * from "./is-within.js";
 export * from "./limit.js";
 export * from "./message-of.js";
+export { commandToInstall } from "./optional-peers.js";
 export * from "./or-else.js";
 export * from "./package-root.js";
 export * from "./plural.js";

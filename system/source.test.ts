@@ -6,7 +6,7 @@ import type { System } from "../cluster/index.js";
 import type { CatalogueEntry } from "./index.js";
 import { temporaryFolder } from "../test/testing/minos.js";
 import { parsePlanFile } from "../plan/plan-file.js";
-import { fitsTestedVersion, realSystem } from "./source.js";
+import { realSystem } from "./source.js";
 import { prepare } from "../run/prepare/prepare.js";
 import { testOf } from "../plan/prepare.js";
 import { systemNamed } from "../plan/systems.js";
@@ -97,13 +97,4 @@ test("flags and plan files override a system's defaults, and its nodes stay one 
 
 test("--mutant refuses a patch with a line of 600 MB, and names the file and the limit", async () => {
   await expectLargeFileRefused("run --mutant");
-});
-
-test.each([
-  ["a later release of the tested major version serves", "6.9.1", true],
-  ["an earlier major version does not serve", "5.6.1", false],
-  ["a later major version does not serve", "7.0.0", false],
-  ["a package that is not installed does not serve", null, false],
-])("%s as a system's client", (_, installed, fits) => {
-  expect(fitsTestedVersion(installed, "6.2.0")).toBe(fits);
 });

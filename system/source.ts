@@ -2,10 +2,7 @@
 // (system/catalogue.ts). It turns a choice such as `--system etcd --system-version 3.5 --set reads=serializable` into a
 // system. A run never installs anything: if the server or its client library is missing, the error names the command
 // that installs it.
-import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
-import { join } from "node:path";
-import { orElse, packageInfo, unknownName, UsageError } from "../common/index.js";
+import { commandToInstall, unknownName, UsageError } from "../common/index.js";
 import { completeSystem, type System } from "../cluster/index.js";
 import type { SystemChoice } from "../run/index.js";
 import {
@@ -107,33 +104,6 @@ export function installDebian(entry: CatalogueEntry): string {
   return commands.join(" && ");
 }
 
-/**
- * Returns the shell command that installs the npm packages that the client lacks, or null if it lacks none. Another major
- * version does not count, because it may repeat requests or name its errors otherwise, which would falsify the history.
- */
-export function installClient(entry: CatalogueEntry, settings = settingsOf(entry, "")): string | null {
-  // Minos' own development dependencies are the versions with which the client was tested.
-  const { devDependencies: tested = {} } = manifestAt(join(packageInfo().root, "package.json"));
-  const needed = [...entry.packages, ...(entry.packagesFor?.(settings) ?? [])];
-  const missing = needed.filter((name) => !fitsTestedVersion(installedVersionOf(name), tested[name]));
-  if (missing.length === 0) return null;
-
-  const specifiers = missing.map((name) => `${name}@${tested[name] ?? "latest"}`);
-  return `npm install --save-dev --ignore-scripts ${specifiers.join(" ")}`;
-}
-
-/** Whether a package is installed, and in the major version that Minos was tested with, if it names one. */
-export const fitsTestedVersion = (installed: string | null, tested: string | undefined): boolean =>
-  installed !== null && (tested === undefined || installed.split(".")[0] === tested.split(".")[0]);
-
-interface Manifest {
-  readonly version: string;
-  readonly devDependencies?: Readonly<Record<string, string>>;
-}
-
-const manifestAt = (path: string): Manifest => JSON.parse(readFileSync(path, "utf8")) as Manifest;
-
-function installedVersionOf(name: string): string | null {
-  const path = orElse(undefined, () => findPackageJSON(name, import.meta.url));
-  return path === undefined ? null : manifestAt(path).version;
-}
+/** Returns the shell command that installs the npm packages that the client lacks, or null if it lacks none. */
+export const installClient = (entry: CatalogueEntry, settings = settingsOf(entry, "")): string | null =>
+  commandToInstall([...entry.packages, ...(entry.packagesFor?.(settings) ?? [])]);
