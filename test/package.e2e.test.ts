@@ -84,6 +84,13 @@ if (isNightly)
     expect(document).toHaveProperty("counts.ok");
   });
 
+test("the client of Kubernetes is left out, and a run that needs it names the command that installs it", () => {
+  const manifests = "node_modules/minos-suite/examples/kubernetes/etcd";
+  const printed = npx("minos", "run", "--kubernetes", manifests, "--context", "any", "--client", "true", "--json");
+
+  expect(printed).toMatch(/npm install --save-dev --ignore-scripts @kubernetes\/client-node@\d/);
+});
+
 test("the first test of docs/library.md runs, and prints only what it asks for", () => {
   const example = readFileSync("examples/library/first-test.mjs", "utf8");
   expect(example.trimEnd().split("\n").length).toBeLessThanOrEqual(30);

@@ -1,5 +1,5 @@
 // Builds docker/minos/Dockerfile without a registry. The base is made of this machine's programs,
-// and the context brings the packages that `npm ci --omit=dev` would fetch.
+// and the context brings the packages that the Dockerfile would install.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -71,7 +71,8 @@ export async function buildMinosImage(clone: string, tag: string): Promise<void>
 async function contextOf(clone: string): Promise<readonly ArchiveEntry[]> {
   const read = (path: string): Buffer => readFileSync(join(clone, path));
   const listed = String(read(".dockerignore")).match(/(?<=^!).+/gm) ?? [];
-  const needed = productionPackages(String(read("package-lock.json"))).filter((path) => existsSync(join(clone, path)));
+  const packages = [...productionPackages(String(read("package-lock.json"))), ...packagesOfPeer(clone)];
+  const needed = packages.filter((path) => existsSync(join(clone, path)));
   // A package's folder may hold other packages, and the engine refuses a path that comes twice.
   const entries = new Map<string, ArchiveEntry>();
   for (const path of [dockerfile, ...listed, ...needed]) {
@@ -83,6 +84,14 @@ async function contextOf(clone: string): Promise<readonly ArchiveEntry[]> {
   // This context is filtered already, and must keep its node_modules.
   entries.delete(".dockerignore");
   return [...entries.values()];
+}
+
+/** The folders of the optional peer that the Dockerfile installs, and of all that it depends on. */
+function packagesOfPeer(clone: string): readonly string[] {
+  const [name] = /(?<=^ARG PEER=).+/m.exec(readFileSync(join(clone, dockerfile), "utf8")) ?? [];
+  const peer = `[name="${name}"]`;
+  const found = outputOf("npm", "query", "--prefix", clone, "--package-lock-only", `${peer}, ${peer} *`);
+  return (JSON.parse(found) as readonly { readonly location: string }[]).map(({ location }) => location);
 }
 
 interface Locked {

@@ -15,12 +15,14 @@ COPY --from=client /usr/local/bin/docker /usr/local/bin/
 COPY --from=client /usr/local/libexec/docker/cli-plugins /usr/local/libexec/docker/cli-plugins
 
 COPY . /opt/minos
+# The workers of a job may test on Kubernetes, so the image has that one optional peer.
+ARG PEER=@kubernetes/client-node
 # An installed package has no lock file. With the link in /node_modules, a module in any folder can import "minos-suite/…".
 RUN cd /opt/minos \
-    && if test -d node_modules; then :; \
-    elif test -f package-lock.json; then chmod -R a+rX . && npm ci --omit=dev --ignore-scripts --cache /tmp/npm; \
-    else chmod -R a+rX . && cp package.json /tmp/ && npm pkg delete devDependencies overrides \
-    && npm install --ignore-scripts --cache /tmp/npm && mv /tmp/package.json .; fi \
+    && if ! test -d node_modules; then chmod -R a+rX . && cp package.json /tmp/ \
+    && npm pkg set "dependencies.$PEER=$(node -p "require('./package.json').devDependencies['$PEER']")" \
+    && npm pkg delete devDependencies peerDependencies peerDependenciesMeta \
+    && npm install --no-save --ignore-scripts --cache /tmp/npm && mv /tmp/package.json .; fi \
     && rm -rf /tmp/npm \
     && mkdir -p /node_modules \
     && mkdir -m 777 /work /results \

@@ -10,7 +10,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as elapse } from "node:timers/promises";
 import type * as Client from "@kubernetes/client-node";
 import { ClusterError } from "../../cluster/index.js";
-import { messageOf, unknownName, UsageError } from "../../common/index.js";
+import { commandToInstall, messageOf, unknownName, UsageError } from "../../common/index.js";
 import { keepReadable } from "../../history/index.js";
 import { keepWatching } from "./keep-watching.js";
 
@@ -29,6 +29,13 @@ export class ApiError extends ClusterError {
     readonly causes: readonly string[] = [],
   ) {
     super(message, hint);
+  }
+}
+
+/** The official client is an optional peer, because it is as large as the rest of an installation. */
+export class MissingClientError extends UsageError {
+  constructor(command: string) {
+    super("the client of Kubernetes is not installed, or not in the version that Minos needs", `run: ${command}`);
   }
 }
 
@@ -65,8 +72,14 @@ export class Api {
     private readonly config: Client.KubeConfig,
   ) {}
 
-  /** Loads the kubeconfig, and sends nothing. Rejects with UsageError unless `context` names one of its contexts. */
+  /**
+   * Loads the kubeconfig, and sends nothing. Rejects with MissingClientError, or with another UsageError unless `context`
+   * names one of its contexts.
+   */
   static async connect(context: string | undefined): Promise<Api> {
+    const command = commandToInstall(["@kubernetes/client-node"]);
+    if (command !== null) throw new MissingClientError(command);
+
     // The client takes about a second to load, so only a command that talks to a cluster does that.
     const client = await import("@kubernetes/client-node");
     const config = new client.KubeConfig();

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { currentOwner, formatOwner, type Owner } from "../../cluster/index.js";
+import * as common from "../../common/index.js";
 import { abandonedRuns, clean, findRuns } from "./clean.js";
 import { annotation, runLabel } from "./namespace.js";
 import { noteOpenRun } from "./open-runs.js";
@@ -61,4 +62,12 @@ test("without a dead run of this machine, no cluster is asked", async () => {
   noteOpenRun("minos-a", "absent");
 
   expect(await clean({})).toEqual([]);
+});
+
+test("without the client of Kubernetes, the clean-up fails with the command that installs it", async () => {
+  vi.spyOn(common, "commandToInstall").mockReturnValueOnce("npm install it");
+
+  const reports = await clean({ context: "test" });
+
+  expect(reports).toEqual([{ removed: [], kept: [], failed: [expect.stringMatching(/; run: npm install it$/)] }]);
 });

@@ -5,7 +5,7 @@
 import type { KubernetesObject, V1Pod } from "@kubernetes/client-node";
 import { currentOwner, fateOf, mayLive, parseOwner, type CleanReport } from "../../cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
-import { Api } from "./api.js";
+import { Api, MissingClientError } from "./api.js";
 import { agentLabel, annotation, removeRun, runLabel } from "./namespace.js";
 import { forgetOpenRun, openRuns } from "./open-runs.js";
 
@@ -38,6 +38,7 @@ export async function clean({ context: named, ended = [] }: CleanOptions): Promi
     try {
       reports.push(...(await cleanContext(await Api.connect(context), ended)));
     } catch (error) {
+      if (error instanceof MissingClientError) return [{ ...nothing, failed: [`${error.message}; ${error.hint}`] }];
       if (!(error instanceof UsageError)) reports.push({ ...nothing, failed: [messageOf(error)] });
       else if (named === undefined) reports.push(giveUpContext(context));
       else throw error;
