@@ -1,5 +1,5 @@
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
+import { createColors } from "./colors.js";
 import { doctorLines } from "./doctor-text.js";
 
 const node = { what: "Node.js", works: true, detail: "v20.19.0", optional: false };

@@ -1,8 +1,8 @@
 // Tests which violations `--explain` shows.
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import type { Verdict } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
+import { createColors } from "./colors.js";
 import { printExplanation } from "./explanation-text.js";
 import type { Terminal } from "./terminal.js";
 

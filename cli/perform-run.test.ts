@@ -1,8 +1,8 @@
 // Tests the lines that a run prints before its result.
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import type { Plan } from "../run/index.js";
 import { listedSchedule } from "../test/testing/schedules.js";
+import { createColors } from "./colors.js";
 import { announce, briefNotesTo, notesTo } from "./perform-run.js";
 import type { Terminal } from "./terminal.js";
 

@@ -1,7 +1,6 @@
 // Carries out one run for a command: shows its progress, lets Ctrl-C end it cleanly, and prints its result.
 // `minos run` uses this, and so does every other command that makes a single run in its own process.
 import { faultsOf, isBackToBack } from "../nemesis/index.js";
-import { createColors } from "picocolors";
 import { resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
@@ -34,6 +33,7 @@ import { failuresOf } from "../checker/index.js";
 import { fromHere, plural } from "../common/index.js";
 import { type Operation, type ReadonlyList } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
+import { createColors } from "./colors.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible, keepResultFromSignals } from "./interrupt.js";
 import { folded, labelled, wrappedFor, wrappingResults } from "./labelled.js";

@@ -1,8 +1,8 @@
 // Tests the closing lines of a run, for each verdict.
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { unknownReason, reasonWithEvidence, type Verdict, type Violation } from "../checker/index.js";
 import { summaryOf, type SummaryInput } from "../reports/summary.js";
+import { createColors } from "./colors.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 

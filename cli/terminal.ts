@@ -6,15 +6,13 @@
 // Three things happen to all text here, so that no command can forget them: secrets are masked, control characters are
 // spelled out (visible.ts), and a suggested command such as `minos logs` is rewritten to the way in which the user has
 // called Minos, such as through npx.
-import { createColors } from "picocolors";
 import type { Results } from "../campaign/index.js";
 import { masked, maskedValue } from "../history/index.js";
 import { asTyped, combineExitCodes, minosCommand } from "../run/index.js";
+import { createColors, type Colors } from "./colors.js";
 import type { HostedRun } from "./host/hosted-run.js";
 import { Output } from "./output.js";
 import { visible, visibleWithColors, withoutWorkflowCommands } from "./visible.js";
-
-type Colors = ReturnType<typeof createColors>;
 
 export interface Terminal {
   /** Whether --json was given. */

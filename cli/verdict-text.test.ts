@@ -1,7 +1,7 @@
 // Tests how the terminal shows test strength.
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { measureRun, type Measure, type Verdict } from "../checker/index.js";
+import { createColors } from "./colors.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength } from "./verdict-text.js";
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 
 /** The script contains these packages, and so their licenses. */
-const packages = ["commander", "picocolors", "valibot"];
+const packages = ["commander", "valibot"];
 
 /**
  * An index.ts imports its whole folder. This drops each module whose exports are unused. It does

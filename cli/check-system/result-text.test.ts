@@ -1,9 +1,9 @@
 // Tests what `minos check-system` prints, and in which order.
 import { resolve } from "node:path";
-import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { unknownReason, type Verdict, type Violation } from "../../checker/index.js";
 import { summaryOf } from "../../reports/index.js";
+import { createColors } from "../colors.js";
 import type { Finding } from "./findings.js";
 import { printResult } from "./result-text.js";
 import { unwrapped } from "../../test/testing/unwrapped.js";
