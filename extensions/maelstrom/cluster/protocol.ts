@@ -8,7 +8,6 @@
 //
 // Source: doc/protocol.md in https://github.com/jepsen-io/maelstrom.
 import type { NodeName } from "../../../cluster/index.js";
-import { LosslessNumber, parse, stringify } from "lossless-json";
 import type { JsonValue } from "../../../history/index.js";
 
 export interface Message {
@@ -79,14 +78,13 @@ export function isDeeperThan(levels: number, value: unknown): boolean {
 /** Matches a text in which `JSON.parse` might change a number: it would round a 64-bit id, and turn 1.0 into 1. */
 const mayLoseDigits = /\d{16}|\d[.eE]/;
 
-const exactNumber = (text: string): unknown =>
-  String(Number(text)) === text ? Number(text) : new LosslessNumber(text);
+/** A reviver that keeps the text of each number that JavaScript would write otherwise. */
+const keepDigits = (_: string, value: unknown, { source }: { source?: string }): unknown =>
+  typeof value === "number" && source !== undefined && source !== String(value) ? JSON.rawJSON(source) : value;
 
 /** Parses JSON, with numbers that `exactText` writes back digit for digit. */
 export const exactValue = (text: string): unknown =>
-  mayLoseDigits.test(text)
-    ? parse(text, null, { parseNumber: exactNumber, onDuplicateKey: ({ newValue }) => newValue })
-    : JSON.parse(text);
+  mayLoseDigits.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text);
 
 /** The body of a parsed line, with exact numbers. */
 export const exactBody = (line: string, { body }: Message): Body =>
@@ -97,9 +95,9 @@ export const exactBody = (line: string, { body }: Message): Body =>
  * and differs from 5.
  */
 export function floatIn(value: unknown): string | undefined {
-  if (value instanceof LosslessNumber) {
-    const isWrittenAsFloat = /[.eE]/.test(value.value);
-    return isWrittenAsFloat && Number.isInteger(Number(value.value)) ? value.value : undefined;
+  if (JSON.isRawJSON(value)) {
+    const isWrittenAsFloat = /[.eE]/.test(value.rawJSON);
+    return isWrittenAsFloat && Number.isInteger(Number(value.rawJSON)) ? value.rawJSON : undefined;
   }
   if (typeof value !== "object" || value === null) return undefined;
   return Object.values(value).reduce<string | undefined>((found, inner) => found ?? floatIn(inner), undefined);
@@ -121,15 +119,15 @@ export function describeRefusedField(fields: object, allowed: readonly string[],
 }
 
 /** Writes JSON, with the numbers of `exactValue` digit for digit. */
-export const exactText = (value: unknown): string => stringify(value) ?? "null";
+export const exactText = (value: unknown): string => JSON.stringify(value ?? null);
 
 const sortFields = (_: string, value: unknown): unknown =>
-  isJsonObject(value) && !(value instanceof LosslessNumber)
+  isJsonObject(value) && !JSON.isRawJSON(value)
     ? Object.fromEntries(Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1)))
     : value;
 
 /** A text that is equal for equal values, whatever the order of their fields. */
-export const identityOf = (value: unknown): string => stringify(value ?? null, sortFields) ?? "null";
+export const identityOf = (value: unknown): string => JSON.stringify(value ?? null, sortFields);
 
 const shownLength = 200;
 
