@@ -70,10 +70,6 @@ let anyHiddenValue: RegExp | null = null;
 const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
   [...hiddenSecrets].sort(([left], [right]) => right.length - left.length);
 
-/** Escapes the ASCII punctuation of a text for a regular expression. */
-export const escapeRegExp = (text: string): string =>
-  text.replaceAll(/[^\w\s]/g, (character) => (character > "~" ? character : `\\${character}`));
-
 /**
  * Matches the words that are passwords in many examples, and the words that verdicts use. Masking such a word
  * everywhere would garble commands and messages. So a secret that is such a word is masked only behind its name.
@@ -90,7 +86,7 @@ export function patternOf(value: string): string {
   // A short word is not masked inside a path, an option or a longer name. But a password may directly follow `-p`,
   // or the `:-` of a variable's default.
   if (isShortWord) return String.raw`(?:(?<![\w/.-])|(?<=[\s"']-p|:-))${value}(?![\w/-]|\.\w)`;
-  return value.length >= 12 ? escapeRegExp(value) : `(?<![A-Za-z0-9])${escapeRegExp(value)}(?![A-Za-z0-9])`;
+  return value.length >= 12 ? RegExp.escape(value) : `(?<![A-Za-z0-9])${RegExp.escape(value)}(?![A-Za-z0-9])`;
 }
 
 /** A value as it is, and as JSON, a shell and a URL quote it. */
@@ -111,8 +107,8 @@ export function hide(value: string, before: string, shown = "***"): void {
   const name = before.replaceAll(/^\W+|\W+$/g, "");
   const entry = hiddenSecrets.get(value) ?? { patterns: new Set(), name, shown };
 
-  const prefix = escapeRegExp(before.replace(/['"\s]+$/, ""));
-  if (prefix !== "") entry.patterns.add(String.raw`(?<=${prefix}['"\\\s]{0,8})${escapeRegExp(value)}(?![A-Za-z0-9])`);
+  const prefix = RegExp.escape(before.replace(/['"\s]+$/, ""));
+  if (prefix !== "") entry.patterns.add(String.raw`(?<=${prefix}['"\\\s]{0,8})${RegExp.escape(value)}(?![A-Za-z0-9])`);
 
   const minLength = isSecretName(before) && /\D/.test(value) ? 4 : 6;
   const isDistinctive = value.length >= minLength && !commonWord.test(value);

@@ -8,7 +8,7 @@
 import { orElse } from "../common/index.js";
 import { isPassword, privatePartsOf, type Variable } from "./harmless-values.js";
 import { secretsInFile } from "./secrets-in-files.js";
-import { escapeRegExp, hiddenSecrets, isSecretName, keepReadable, patternOf } from "./secrets.js";
+import { hiddenSecrets, isSecretName, keepReadable, patternOf } from "./secrets.js";
 
 /** The variables whose values are replaced besides the secrets that `hide` knows, by their values. */
 export const replacedVariables = new Map<string, Variable>();
@@ -112,8 +112,8 @@ function patternInFiles({ name, value, isSecret = isSecretName(name) }: Variable
   const isAmbiguous = value.length < 6 || /^(?:[a-z_-]{1,15}|\d+)$/i.test(value);
   if (!isAmbiguous || (isSecret && value.length >= 6)) return patternOf(value);
 
-  const asValue = String.raw`(?<=["'=]|: |:-|-[Uud] |[\s"']-p|://(?:[\w.-]*:)?|://[^\s/]+/)${escapeRegExp(value)}`;
-  const inSql = String.raw`(?<=\b(?:USER|ROLE|OWNER|DATABASE|SCHEMA|TO) )${escapeRegExp(value)}\b`;
+  const asValue = String.raw`(?<=["'=]|: |:-|-[Uud] |[\s"']-p|://(?:[\w.-]*:)?|://[^\s/]+/)${RegExp.escape(value)}`;
+  const inSql = String.raw`(?<=\b(?:USER|ROLE|OWNER|DATABASE|SCHEMA|TO) )${RegExp.escape(value)}\b`;
   return String.raw`${asValue}(?=["'@?&,}\]]|:\S|\s+[-#]|[ \t\r]*$)(?!["']:)|${inSql}`;
 }
 

@@ -20,7 +20,7 @@ const wildcards: Readonly<Record<string, string>> = { "**/": "(?:.*/)?", "**": "
 function patternOf(glob: string): RegExp {
   const normalized = join(".", glob).replace(/\/$/, "");
   const source = normalized.replaceAll(/\*\*\/?|[*?]|\[[\w^-]+\]|[^\w/]/g, (token) =>
-    token.length > 2 && token.startsWith("[") ? token : (wildcards[token] ?? `\\${token}`),
+    token.length > 2 && token.startsWith("[") ? token : (wildcards[token] ?? RegExp.escape(token)),
   );
   return new RegExp(`^${source}(?:/|$)`);
 }

@@ -1,6 +1,5 @@
 // Reads from a compose file which service calls which, and what keeps Minos from reading or breaking some of these links.
 import { nodeName, type DirectedLink } from "../../../cluster/index.js";
-import { escapeRegExp } from "../../../history/index.js";
 import {
   describeLinksOutOfReach,
   type LinkOutOfReach,
@@ -26,7 +25,7 @@ function usesSocket(from: ServiceFacts, to: ServiceFacts): boolean {
   const shared = (from.service.volumes ?? []).filter(({ source = "" }) => sources.includes(source));
 
   return shared.some(({ target }) => {
-    const path = escapeRegExp(target);
+    const path = RegExp.escape(target);
     const socket = new RegExp(`(?:unix:/*|host[= ]|socket[= ])${path}\\b|${path}\\S*\\.sock`, "i");
     return settingsOf(from.service).some((setting) => socket.test(setting));
   });
@@ -34,7 +33,7 @@ function usesSocket(from: ServiceFacts, to: ServiceFacts): boolean {
 
 /** The settings of the caller in which the server's name stands as a host, and not as a part of a path. */
 function addressesOf(server: string, from: ServiceFacts): readonly string[] {
-  const address = new RegExp(`(?://|[@=, ])${escapeRegExp(server)}(?![\\w.-])`);
+  const address = new RegExp(`(?://|[@=, ])${RegExp.escape(server)}(?![\\w.-])`);
   return settingsOf(from.service).filter((setting) => address.test(setting));
 }
 

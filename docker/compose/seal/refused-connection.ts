@@ -1,16 +1,7 @@
 // The record of a connection that a firewall has refused, the words for it, and what it means for a verdict.
 import { composeResults, defineCause, resultOf, listsOf, type Checker } from "../../../checker/index.js";
 import type { UnknownEnd } from "../../../cluster/index.js";
-import {
-  defineEvent,
-  escapeRegExp,
-  isInteger,
-  isString,
-  object,
-  oneOf,
-  optional,
-  orNull,
-} from "../../../history/index.js";
+import { defineEvent, isInteger, isString, object, oneOf, optional, orNull } from "../../../history/index.js";
 import { describeHost } from "./allowed-hosts.js";
 
 export type RefusedConnection = {
@@ -88,7 +79,7 @@ export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string
 
 /** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */
 export function refusalNamedIn(text: string, refusals: readonly RefusedConnection[]): RefusedConnection | undefined {
-  const isNamed = (host: string) => new RegExp(`(?<![\\w.-])${escapeRegExp(host)}(?![\\w-])`, "i").test(text);
+  const isNamed = (host: string) => new RegExp(`(?<![\\w.-])${RegExp.escape(host)}(?![\\w-])`, "i").test(text);
   return refusals.find(({ host, address }) => isNamed(host) || isNamed(address));
 }
 

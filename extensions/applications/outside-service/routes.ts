@@ -105,7 +105,7 @@ function isLookup(request: ServiceRequest, fields: readonly Field[], [operation 
   return ["GET", "HEAD", "OPTIONS"].includes(request.method);
 }
 
-const sourceOfGlob = (glob: string): string => glob.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*");
+const sourceOfGlob = (glob: string): string => glob.split("*").map(RegExp.escape).join(".*");
 
 export const pathOf = ({ target }: ServiceRequest): string => target.replace(/\?.*/, "");
 

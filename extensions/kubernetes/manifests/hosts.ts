@@ -12,7 +12,7 @@
 //
 // A name that this search misses still leads nowhere, because the pods are confined while they run.
 import { isIPv4 } from "node:net";
-import { escapeRegExp, isSecretName } from "../../../history/index.js";
+import { isSecretName } from "../../../history/index.js";
 import { listAt, mapsIn, namedTextsIn, textAt, withMapsChanged, withoutKeys } from "./fields.js";
 import type { NamedText } from "./fields.js";
 import { contentOf, definitionKind, isCustom, isOfKind } from "./kinds.js";
@@ -74,11 +74,11 @@ const podOrPort = /^(?:[^.]*(?:\d|\*)|_[^.]+\._(?:tcp|udp))$/;
 /** Returns a pattern for the names of the manifests' Services, and of those that an operator may make. */
 export function ownServicePattern(objects: Objects): string {
   const patterns = objects.flatMap((object) => {
-    const name = escapeRegExp(object.metadata.name);
+    const name = RegExp.escape(object.metadata.name);
     if (isCustom(object)) return `${name}(?:-[a-z\\d-]+)?`;
     // Such a Service is only another name for a host, which often is its namesake in another namespace.
     if (textAt(object, "spec.type") === "ExternalName") return [];
-    return isOfKind(object, "Service") ? name : escapeRegExp(textAt(object, "spec.serviceName")) || [];
+    return isOfKind(object, "Service") ? name : RegExp.escape(textAt(object, "spec.serviceName")) || [];
   });
   return patterns.join("|") || "(?!)";
 }
@@ -175,7 +175,7 @@ export function hostsIn(objects: Objects, all: Objects = objects): readonly Host
 
 /** Returns a pattern for these hosts. The name of a Service matches with and without the domain of the cluster. */
 export function patternOfHosts(hosts: readonly AllowedHost[]): RegExp {
-  const stems = hosts.map(({ host }) => escapeRegExp(host.replace(/(?:\.svc(?:\..*)?|\.)$/, "")));
+  const stems = hosts.map(({ host }) => RegExp.escape(host.replace(/(?:\.svc(?:\..*)?|\.)$/, "")));
   return new RegExp(String.raw`(?<![\w.*-])(?:${stems.join("|") || "(?!)"})(?=\.svc\b|\.?(?![\w.-]))`, "g");
 }
 

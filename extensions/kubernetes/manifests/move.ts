@@ -4,7 +4,6 @@
 // is often called like its system, or `default`, so its name is replaced only where the context shows what it means.
 // Afterwards Minos searches the moved objects once more, and refuses them if a name still leads to an old namespace.
 import { UsageError } from "../../../common/index.js";
-import { escapeRegExp } from "../../../history/index.js";
 import {
   fieldsAt,
   isFields,
@@ -68,13 +67,13 @@ export function hostsToMove(objects: Objects, { originals, allowedHosts }: Move)
 type MoveText = (text: string, key: string) => string;
 
 function textMover(objects: Objects, { originals, allowedHosts }: Move, namespace: string): MoveText {
-  const name = `(?:${originals.map(escapeRegExp).join("|") || "(?!)"})`;
-  const notOfPlatform = String.raw`(?<!(?<![\w-])(?:${platformHosts.map(escapeRegExp).join("|")}))`;
+  const name = `(?:${originals.map(RegExp.escape).join("|") || "(?!)"})`;
+  const notOfPlatform = String.raw`(?<!(?<![\w-])(?:${platformHosts.map(RegExp.escape).join("|")}))`;
   // A Service of the original namespace that the manifests lack must not be reached either.
   const called = hostsIn(objects).flatMap((host) =>
     isInNamespaces(host, originals) ? (host.inCluster?.service ?? []) : [],
   );
-  const services = [ownServicePattern(objects), ...called.filter(Boolean).map(escapeRegExp)].join("|");
+  const services = [ownServicePattern(objects), ...called.filter(Boolean).map(RegExp.escape)].join("|");
   const variable = String.raw`\$(?:\(\w+\)|\{\w+\}|\w+)`;
   const forms = [
     // db.prod.svc, $(POD).$(SERVICE).prod.svc, and the search domain prod.svc.cluster.local

@@ -12,8 +12,6 @@ export interface LogFilter extends Span {
   readonly level: LogLevel;
 }
 
-const specialInPattern = /[\\^$.*+?()[\]{}|]/g;
-
 /**
  * The faults and the other events give the lines their meaning, so the filters for nodes and levels leave them alone.
  * A search does apply to them, because its few hits would otherwise drown among them.
@@ -23,7 +21,7 @@ export function filtered(entries: readonly LogEntry[], filter: LogFilter): reado
   const shownLevels = new Set(logLevels.slice(logLevels.indexOf(level)));
   const words = query.split(/\s+/).filter(Boolean);
   // A pattern that ignores case is much faster than a copy of each line in lower case.
-  const patterns = words.map((word) => new RegExp(word.replaceAll(specialInPattern, "\\$&"), "i"));
+  const patterns = words.map((word) => new RegExp(RegExp.escape(word), "i"));
 
   const isShownLine = (entry: LogEntry): boolean =>
     shownLevels.has(entry.level) && (nodes.length === 0 || nodes.includes(entry.node ?? ""));
