@@ -12,7 +12,6 @@
 //
 // All processes share the machine unpinned, and are warmed up before the first cell.
 import { parseArgs } from "node:util";
-import { groupBy } from "../checker/index.js";
 
 import type { NodeName } from "../cluster/index.js";
 import { createLocalCluster } from "../cluster/local/index.js";
@@ -67,7 +66,7 @@ const nameOf = ({ outstanding, reads }: LoadOptions): string => `${reads * 100} 
 
 /** The round with the median rate, for each subject and cell. */
 function medians(rows: readonly Row[]): readonly Row[] {
-  const groups = groupBy(rows, ({ subject, cell }) => `${subject} ${nameOf(cell)}`);
+  const groups = Map.groupBy(rows, ({ subject, cell }) => `${subject} ${nameOf(cell)}`);
   return [...groups.values()].flatMap((group) => {
     const sorted = group.toSorted((left, right) => left.result.operationsPerSecond - right.result.operationsPerSecond);
     return sorted.slice(Math.floor(sorted.length / 2)).slice(0, 1);

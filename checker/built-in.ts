@@ -9,7 +9,7 @@ import { keysIn } from "./common/keys.js";
 import { anyValue, withModel, type ModelOption } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { listsOf, withSequences } from "./common/packed-run.js";
-import { canonical, getOrCreate } from "./common/values.js";
+import { canonical } from "./common/values.js";
 import type { CheckerResult, KeyResult, Violation } from "./common/verdict.js";
 import { GrowingHistory } from "./linearizability/growing-history.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
@@ -58,7 +58,10 @@ export function linearizable(model: string | AnyModel): Checker {
         return weakerModelsChecker().check(withSequences(run), resolvedModel, run.consistency, true);
 
       const { operations } = listsOf(run);
-      const history = getOrCreate(growingHistories, operations, () => new GrowingHistory(resolvedModel, run.initial));
+      const history = growingHistories.getOrInsertComputed(
+        operations,
+        () => new GrowingHistory(resolvedModel, run.initial),
+      );
       return history.check(operations, run.budget);
     },
     check(run) {

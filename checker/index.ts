@@ -91,18 +91,7 @@ export { defineModel, replay, type ModelDefinition, type OperationOf } from "./m
 export { anyModel, type AnyModel, type Model, type NamedModel } from "./common/model.js";
 export { isSequential, type CheckerExtension, type FileModel } from "./extension.js";
 export { casRegister, kv, modelNamed, modelNames } from "./models/index.js";
-export {
-  addTo,
-  arrayOrEmpty,
-  canonical,
-  fieldOf,
-  firstOfEach,
-  getOrCreate,
-  groupBy,
-  numberIn,
-  runToCompletion,
-  show,
-} from "./common/values.js";
+export { arrayOrEmpty, canonical, fieldOf, firstOfEach, numberIn, runToCompletion, show } from "./common/values.js";
 export * from "./common/verdict.js";
 export { CauseWindows } from "./explain/window.js";
 export { headlineOf, isAsBad } from "./common/worst-first.js";

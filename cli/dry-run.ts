@@ -1,5 +1,4 @@
 // minos run --dry-run: says whether a run could start, with the roles of its nodes and the faults that they support.
-import { groupBy } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf } from "../plan/index.js";
@@ -77,7 +76,7 @@ function supportLines(faults: readonly (readonly [kind: string, whyUnsupported: 
 
 /** One entry for each tier, which is a set of nodes that can stand in for each other. A system of one tier gets none. */
 function describeTiers(tierByNode: Readonly<Record<string, string>> = {}): readonly string[] {
-  const tiers = groupBy(Object.keys(tierByNode), (node) => tierByNode[node]);
+  const tiers = Map.groupBy(Object.keys(tierByNode), (node) => tierByNode[node]);
   return [...tiers].map(([tier, nodes]) => `${tier}: ${nodes.join(", ")}`);
 }
 

@@ -9,7 +9,6 @@ import {
   causeOf,
   failuresOf,
   formatErrors,
-  groupBy,
   withoutSymptoms,
   type Verdict,
 } from "../checker/index.js";
@@ -142,7 +141,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
  */
 function unknownLines({ verdict, summary }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const causes: { readonly why: string; readonly next: string }[] = [];
-  for (const [reason, ...alike] of groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {
+  for (const [reason, ...alike] of Map.groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {
     if (reason === undefined) continue;
     const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
     causes.push({ why: `${reason.brief ?? reason.message}${more}`, next: adviceOf(reason) });

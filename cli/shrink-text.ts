@@ -4,7 +4,7 @@
 // runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
 import { describeRate, lowerBoundsOf, trialsOf, type Find, type ShrunkRun, type Symptom } from "../campaign/index.js";
 import type { ConfirmingRun } from "../campaign/index.js";
-import { describeMeasured, groupBy } from "../checker/index.js";
+import { describeMeasured } from "../checker/index.js";
 import { fromHere, formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { commandOnFile } from "../plan/index.js";
@@ -57,7 +57,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
     measured: { ...measurement, lower_bound: lowerBoundsOf(measurement).ofTrials },
     not_counted: { unknown: countOf("unknown"), other: countOf("other") },
     reproduced_as: Object.fromEntries(
-      [...groupBy(symptoms, (shown) => shown.class)].map(([name, { length }]) => [name, length]),
+      [...Map.groupBy(symptoms, (shown) => shown.class)].map(([name, { length }]) => [name, length]),
     ),
     symptom_changed: symptoms.length > 0 && !symptoms.some((shown) => isSameSymptom(shown, symptom, best.workloads)),
     runs: attempts.length,

@@ -1,5 +1,5 @@
 // The top of the page of a campaign or a hunt (`campaign-page.ts`): a card for each find, and the runs without a verdict.
-import { groupBy, type Owner } from "../checker/index.js";
+import type { Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import type { CampaignPageRun } from "./campaign-page.js";
 import { mark, marks, withCodeTags } from "./campaign-sections.js";
@@ -63,7 +63,7 @@ export function findsSection(
 
 /** Counts the finds and the suspects apart, as in "2 finds and 1 suspect". */
 export function countCards(cards: readonly FindCard[]): string {
-  const byNoun = groupBy(cards, ({ isSuspect }) => (isSuspect ? "suspect" : "find"));
+  const byNoun = Map.groupBy(cards, ({ isSuspect }) => (isSuspect ? "suspect" : "find"));
   return [...byNoun].map(([noun, { length }]) => plural(length, noun)).join(" and ");
 }
 
@@ -119,7 +119,7 @@ export function undecidedSection(runs: readonly CampaignPageRun[], runCount: num
   const undecided = runs.filter(({ state }) => state !== "valid" && state !== "violation");
   if (undecided.length === 0) return null;
 
-  const byOwner = groupBy(undecided, ({ owner }): string => owner ?? "none");
+  const byOwner = Map.groupBy(undecided, ({ owner }): string => owner ?? "none");
   const lists = Object.entries(ownerHeadings).map(([owner, heading]) => {
     const items = byOwner.get(owner)?.map(undecidedItem) ?? [];
     return items.length > 0 && markup`<h3>${heading}</h3><ul class="runs">${items}</ul>`;

@@ -1,7 +1,6 @@
 // The lower half of a campaign's page (`campaign-page.ts`): how many deliberate bugs
 // were detected, and the slowest and the least available runs. A deliberate bug is a setting of the
 // system, such as a mutant, or the falsified answers of a self-test.
-import { groupBy } from "../checker/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 import { withCode } from "./story/phrases.js";
@@ -59,7 +58,7 @@ export const marks = (runs: readonly CampaignPageRun[]): Html =>
  */
 export function scoresSection(runs: readonly CampaignPageRun[], selfTest: ScoreTable | null): Content {
   const runsWithSettings = runs.filter(({ settings }) => settings !== null);
-  const runsBySettings = groupBy(runsWithSettings, ({ settings }) => settings ?? "");
+  const runsBySettings = Map.groupBy(runsWithSettings, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
 
   if (runsBySettings.size > 0) {

@@ -11,7 +11,6 @@ import {
   type RunnerEvent,
   type TimeNs,
 } from "../history/index.js";
-import { getOrCreate, groupBy } from "../checker/index.js";
 import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
@@ -40,7 +39,7 @@ function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
 /** One record for each fault, in the order in which the faults were requested. */
 export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultRecord[] {
   const faultEvents = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
-  const records = [...groupBy(faultEvents, ({ fault }) => fault)].map(([fault, stageEvents]): FaultRecord => {
+  const records = [...Map.groupBy(faultEvents, ({ fault }) => fault)].map(([fault, stageEvents]): FaultRecord => {
     const timeOfStage = (stage: FaultEvent["stage"]): TimeNs | null =>
       stageEvents.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = { kind } } = stageEvents.at(-1) ?? {};
@@ -137,8 +136,8 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
   const groups = new Map<number, Map<string, LeaderRecord[]>>();
   const groupsOfNode = new Map<string, Set<number>>();
   const addIfChanged = (group: number, node: string, record: LeaderRecord): void => {
-    const recordsByNode = getOrCreate(groups, group, () => new Map<string, LeaderRecord[]>());
-    const records = getOrCreate(recordsByNode, node, () => []);
+    const recordsByNode = groups.getOrInsertComputed(group, () => new Map<string, LeaderRecord[]>());
+    const records = recordsByNode.getOrInsert(node, []);
     const last = records.at(-1);
     const isUnchanged = last?.role === record.role && last.leader === record.leader && last.ballot === record.ballot;
     if (!isUnchanged && records.length < maxRoleRecords) records.push(record);
@@ -157,7 +156,7 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
       // belonged to it. A node that has left a group still gets records, because the page would otherwise show its last
       // role for ever.
       if (!members.includes(node) && groupsOfNode.get(node)?.has(group) !== true) continue;
-      getOrCreate(groupsOfNode, node, () => new Set<number>()).add(group);
+      groupsOfNode.getOrInsertComputed(node, () => new Set<number>()).add(group);
       addIfChanged(group, node, { timeNs, role: leader === node ? "leader" : "follower", leader, ballot });
     }
   }

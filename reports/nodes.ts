@@ -2,7 +2,6 @@
 // time series for each node. A long run is downsampled to about 400 points, but keeps every period in which a node
 // was "silent", that is, did not answer the poll.
 import { ReasonTally, type CountedReason } from "../history/index.js";
-import { groupBy } from "../checker/index.js";
 import type { StatusSample, TraceDocument, TracedState } from "../cluster/index.js";
 import { byName } from "./order.js";
 
@@ -80,7 +79,7 @@ export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>
 }
 
 export function gatherNodes(samples: readonly ReportStatusSample[]): readonly NodeSeries[] {
-  return [...groupBy(samples, ({ node }) => node)]
+  return [...Map.groupBy(samples, ({ node }) => node)]
     .toSorted(([a], [b]) => byName(a, b))
     .map(([node, nodeSamples]) => ({ ...seriesOf(node, downsample(nodeSamples)), silences: silencesOf(nodeSamples) }));
 }

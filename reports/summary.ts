@@ -1,6 +1,6 @@
 // The *report summary* holds what Minos counts and concludes about one run. The terminal, the page and the JSON each
 // format this one value, and JUnit gets the terminal's lines. So no view counts by itself, and none can contradict another.
-import { failuresOf, groupBy, keepsBound } from "../checker/index.js";
+import { failuresOf, keepsBound } from "../checker/index.js";
 import type { KeyResult, Verdict, Violation } from "../checker/index.js";
 import { asWritten, canonical } from "../history/index.js";
 import type { FaultRecord } from "./payload.js";
@@ -64,7 +64,7 @@ export function summaryOf({ verdict, faults, isRecorded = false, rerun, next = [
   const failures = failuresOf(verdict);
   const [first] = failures;
   const confirmed = faults.filter(isConfirmed);
-  const byKind = [...groupBy(confirmed, ({ kind }) => kind)];
+  const byKind = [...Map.groupBy(confirmed, ({ kind }) => kind)];
 
   return {
     headline: first === undefined ? meaningOf(verdict) : violationTitle(first),

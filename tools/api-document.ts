@@ -2,7 +2,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseSync, type Comment, type Declaration, type ParamPattern, type Program, type Span } from "oxc-parser";
-import { getOrCreate } from "../checker/index.js";
 import { table } from "./table.js";
 
 interface Source {
@@ -21,7 +20,7 @@ interface Declared {
 const sources = new Map<string, Source>();
 
 const sourceOf = (path: string): Source =>
-  getOrCreate(sources, path, () => {
+  sources.getOrInsertComputed(path, () => {
     const text = readFileSync(path, "utf8");
     const { program, comments } = parseSync(path, text);
     return { path, text, program, comments };

@@ -8,7 +8,6 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parseSync } from "oxc-parser";
-import { groupBy } from "../checker/common/values.js";
 
 export interface Definition {
   /** The term, in lower case and with single spaces. */
@@ -63,7 +62,7 @@ const stemOf = (term: string): string =>
     .replace(/(?<=ch|sh|ss|x)es?$/, "")
     .replace(/(?<!s)s$/, "");
 
-const byTerm = (definitions: readonly Definition[]) => groupBy(definitions, ({ term }) => stemOf(term));
+const byTerm = (definitions: readonly Definition[]) => Map.groupBy(definitions, ({ term }) => stemOf(term));
 
 /** One line for each term that has several definitions. */
 export function repeatedTerms(definitions: readonly Definition[]): readonly string[] {

@@ -1,6 +1,5 @@
 // docs/commands.md, made from the commands themselves.
 import type { Command } from "commander";
-import { groupBy } from "../checker/index.js";
 import { exitCodes } from "../run/index.js";
 import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
@@ -85,7 +84,7 @@ function argumentsOf(command: Command): readonly Entry[] {
 
 /** A list of the entries for each of their headings. */
 function listsOf(entries: readonly Entry[]): readonly string[] {
-  const byHeading = groupBy(entries, ({ heading = "Options:" }) => heading);
+  const byHeading = Map.groupBy(entries, ({ heading = "Options:" }) => heading);
   return [...byHeading].flatMap(([heading, listed]) => [
     `**${heading.replace(/:$/, "")}**`,
     listed.map(({ term, description }) => `- \`${term}\`: ${markdownOf(description)}`).join("\n"),
@@ -100,7 +99,7 @@ function section(invocation: string, command: Command, earlier: readonly (readon
     earlier.find(([, other]) =>
       optionsOf(other).some((option) => option.term === term && option.description === description),
     )?.[0];
-  const options = groupBy(optionsOf(command), explainedIn);
+  const options = Map.groupBy(optionsOf(command), explainedIn);
 
   const references = [...options].flatMap(([other, shared]) => {
     if (other === undefined) return [];

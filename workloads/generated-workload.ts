@@ -4,7 +4,7 @@
 // by one "group" of nodes, and the keys are spread evenly over these groups.
 //
 // The rest of the file has helpers for the generators of these workloads.
-import { getOrCreate, type WorkloadSetup } from "../checker/index.js";
+import type { WorkloadSetup } from "../checker/index.js";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
@@ -50,7 +50,7 @@ export function generatedWorkload(
   const numberOptionOf = (options: WorkloadOptions): NumberOption => {
     // Generators ask for options on each operation, so the values are cached.
     const cache = new Map<string, number>();
-    return (name) => getOrCreate(cache, name, () => Number(valueOf(table, options.own, name)));
+    return (name) => cache.getOrInsertComputed(name, () => Number(valueOf(table, options.own, name)));
   };
 
   const problems = (options: WorkloadOptions): readonly string[] => {

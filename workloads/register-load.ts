@@ -7,7 +7,7 @@
 // - A "retired" key has been replaced by a new one. Clients still read it, but start no more writes to it.
 //
 // Under a consistency model that allows stale reads, each arrival has a second operation (second-steps.ts).
-import { allowsStaleReads, groupBy } from "../checker/index.js";
+import { allowsStaleReads } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { createRandom, installedExtensions, type Random } from "../common/index.js";
 import { type JsonValue } from "../history/index.js";
@@ -322,6 +322,6 @@ export class RegisterLoad implements Generator {
  * `share` of each group's keys are chosen, so that every group gets both sorts of keys.
  */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
-  const byGroup = groupBy(keys, options.groupOfKey);
+  const byGroup = Map.groupBy(keys, options.groupOfKey);
   return new Set([...byGroup.values()].flatMap((inGroup) => inGroup.slice(0, Math.floor(inGroup.length * share))));
 }

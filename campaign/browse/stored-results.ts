@@ -2,7 +2,7 @@
 // the code of a hunt's page can group and show them.
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { groupBy, type Verdict } from "../../checker/index.js";
+import type { Verdict } from "../../checker/index.js";
 import { fromHere, plural } from "../../common/index.js";
 import { rerunOfStored, subjectOf } from "../../plan/index.js";
 import { countCards, resultsPage, type FindCard } from "../../reports/index.js";
@@ -50,7 +50,7 @@ export function readResults(folder: string): StoredResults {
   }
 
   // Two systems may have the same symptom, but not for the same reason.
-  const finds = [...groupBy(runs, ({ subject }) => subject).values()].flatMap((results) =>
+  const finds = [...Map.groupBy(runs, ({ subject }) => subject).values()].flatMap((results) =>
     findCardsOf({ finds: findsOfRuns(results), suspects: { groups: suspectGroupsOf(results) }, results }),
   );
   return { folder, runs, finds, batches: found.batches.map(progressOf) };
@@ -100,7 +100,7 @@ function resultOf(directory: string, verdict: Verdict) {
 
 /** The results in one sentence, such as `3 runs: 2 valid, 1 violation; 1 find`. */
 export function describeResults({ runs, finds, batches }: StoredResults): string {
-  const counts = [...groupBy(runs, labelOf)].map(([label, alike]) =>
+  const counts = [...Map.groupBy(runs, labelOf)].map(([label, alike]) =>
     label === "violation" ? plural(alike.length, label) : `${alike.length} ${label}`,
   );
   const parts = [`${plural(runs.length, "stored run")}${runs.length === 0 ? "" : ":"} ${counts.join(", ")}`.trim()];

@@ -13,7 +13,6 @@
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
-import { groupBy } from "../../checker/index.js";
 import { messageOf } from "../../common/index.js";
 import { familiesOf } from "../../nemesis/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
@@ -308,7 +307,7 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   const ofFinds = groups.map(({ subject, runs }) => ({ subject, runs, sightings: runs.length }));
   // Doubtful runs have a likely explanation, so one turn without their failure is enough, however many they are.
   const ofDoubts = groups
-    .flatMap(({ doubtfulRuns }) => [...groupBy(doubtfulRuns, ({ find }) => find).values()])
+    .flatMap(({ doubtfulRuns }) => [...Map.groupBy(doubtfulRuns, ({ find }) => find).values()])
     .map((runs) => ({ subject: furthestOf(runs), runs, sightings: 1 }));
   return [...openAmong(ofFinds, { areNew: true }), ...openAmong(ofDoubts, { areNew: false })];
 }

@@ -1,6 +1,6 @@
 // Keeps a large campaign small in memory and on disk. The result of one run takes about 10 KB. So a large campaign logs
 // only some fields of each result, and its summary lists only some runs. Each run's own folder still has everything.
-import { groupBy, runnerStrain, strengthOf } from "../../checker/index.js";
+import { runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { exitLabels, labelOf, withoutProof, type RunSummary } from "../batch/run-summary.js";
 import { isCanaryRun, isRealHunt, type Header } from "./header.js";
@@ -78,7 +78,7 @@ export interface Combination extends Pick<SummaryRow, "workload" | "nemesis" | "
 
 /** Groups the runs by their workload, nemesis, settings and backend, and counts the results of each group. */
 export function combinationsOf(rows: readonly SummaryRow[]): readonly Combination[] {
-  const groups = groupBy(rows, ({ workload, nemesis, settings, on }) =>
+  const groups = Map.groupBy(rows, ({ workload, nemesis, settings, on }) =>
     JSON.stringify([workload, nemesis, settings, on]),
   );
 
@@ -86,7 +86,7 @@ export function combinationsOf(rows: readonly SummaryRow[]): readonly Combinatio
   for (const sameRows of groups.values()) {
     const [first] = sameRows;
     if (first === undefined) continue;
-    const byResult = groupBy(sameRows, ({ exit_code: code }) => (code === null ? "not run" : exitLabels[code]));
+    const byResult = Map.groupBy(sameRows, ({ exit_code: code }) => (code === null ? "not run" : exitLabels[code]));
     const counts = Object.fromEntries([...byResult].map(([result, { length }]) => [result, length]));
     const { workload, nemesis, settings, on } = first;
     combinations.push({ workload, nemesis, settings, on, counts });

@@ -11,7 +11,6 @@
 // A hunt on real nodes has few runs, and chooses each by the earlier ones. So its tally keeps what each has reached.
 //
 // The working time is the wall time that all processes together have spent on making the runs.
-import { getOrCreate } from "../../checker/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { kindOfRun, type RunKind } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
@@ -317,7 +316,7 @@ export class Tally {
    */
   #list(run: number, result: RunSummary): void {
     const code = result.exit_code;
-    const runs = getOrCreate(this.#listedByLabel, labelOf(result), () => []);
+    const runs = this.#listedByLabel.getOrInsert(labelOf(result), []);
     runs.push(run);
     if (runs.length <= 2 * maxListed) return;
 

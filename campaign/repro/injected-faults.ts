@@ -1,7 +1,6 @@
 // Reads from a history which faults really took place. They differ from the faults of the plan: a planned fault may
 // have found no target, and a trigger (a rule that injects a fault when a node sends or receives some message) adds
 // more.
-import { groupBy } from "../../checker/index.js";
 import { itemAt, type FaultEvent, type FaultSpec } from "../../history/index.js";
 import { parseFaults, type FaultKinds, type ListedFault, type RecordedFault } from "../../nemesis/index.js";
 
@@ -36,7 +35,7 @@ export function injectedFaults(
   const faultEvents = events.filter((event): event is FaultEvent => event.type === "fault");
   const injected: InjectedFault[] = [];
 
-  for (const [index, eventsOfFault] of groupBy(faultEvents, ({ fault }) => fault)) {
+  for (const [index, eventsOfFault] of Map.groupBy(faultEvents, ({ fault }) => fault)) {
     const first = eventsOfFault[0];
     const last = eventsOfFault.at(-1);
     const foundNoTarget = eventsOfFault.some(({ stage }) => stage === "void");

@@ -5,7 +5,7 @@
 //           duplicate effect, with an experiment   find 2, confirmed
 //   run 2   lost effect                            the first experiment explains it, so it joins find 1
 //   run 3   effects out of order                   group-failures.ts decides, as for any other run
-import { alwaysFails, confirmedAmong, describeMeasured, groupBy, type Experiment } from "../../checker/index.js";
+import { alwaysFails, confirmedAmong, describeMeasured, type Experiment } from "../../checker/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
 import { experimentKindOf } from "../extension.js";
 import { failureKeyOf } from "./failure-key.js";
@@ -25,7 +25,7 @@ export function groupIntoFinds<Run extends NumberedFailure>(failed: readonly Run
   const confirmed = all.flatMap((run) =>
     confirmedAmong(run.violations).map((violation, index) => ({ violation, run: asFind(run, violation, index + 1) })),
   );
-  const bugs = groupBy(confirmed, ({ violation: { window, experiment } }) => window?.site ?? experiment.title);
+  const bugs = Map.groupBy(confirmed, ({ violation: { window, experiment } }) => window?.site ?? experiment.title);
 
   const unexplained = new Set(ordinary);
   const ofExperiments = [...bugs.values()].flatMap((alike) => {

@@ -13,7 +13,7 @@
 //
 // A quiet follow-up counts only if the system has grown as old in it as it was at the find. A job that first runs after
 // 30 s does so after 7.5 s at speed 4, and a follow-up of 12 s says nothing about that job.
-import { getOrCreate, isDeath } from "../../checker/index.js";
+import { isDeath } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { suspicionOf, type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
 import { isSameCrashAtSpeed, originOfReason, type Origin } from "./origin.js";
@@ -64,7 +64,7 @@ export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[]
     const { class: name, timeNs, dependsOnTime } = reason.withheld;
     const foundAfterMs = timeNs === null ? Math.min(result.duration_ms, cell.time_limit_ms ?? Infinity) : timeNs / 1e6;
     const origin = originOfReason(result, reason);
-    const group = getOrCreate(groups, JSON.stringify([name, origin?.family, origin?.workload]), () => ({
+    const group = groups.getOrInsertComputed(JSON.stringify([name, origin?.family, origin?.workload]), () => ({
       class: name,
       runs: [],
       summary: reason.message,

@@ -3,7 +3,7 @@
 //
 // Suspects are grouped too: by their cause.
 import { join } from "node:path";
-import { adviceOf, alwaysFails, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
+import { adviceOf, alwaysFails, causeOf, type Cause, type Conditions } from "../../checker/index.js";
 import { fromHere } from "../../common/index.js";
 import { commandOnFile } from "../../plan/index.js";
 import { quoted, runDirectoryAt } from "../../run/index.js";
@@ -240,7 +240,7 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
     const trace = row.kept?.directory && `minos trace ${quoted(fromHere(row.kept.directory))}`;
     const logs = directory === undefined ? trace : `minos logs ${quoted(fromHere(directory))} --errors`;
     const advice = adviceOf(suspicion);
-    const group = getOrCreate(groups, name ?? cause, () => ({
+    const group = groups.getOrInsertComputed(name ?? cause, () => ({
       cause,
       class: name,
       runs: [],

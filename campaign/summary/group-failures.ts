@@ -27,7 +27,7 @@
 // doubtful run too if a node has answered without a majority in both, or if that find needs only a restart and the failure has had one.
 // A run that has joined by such an answer stays with the find as long as its repeats have that answer too, whatever faults they need.
 // A run that has joined by its restart stays only until it is confirmed itself.
-import { groupBy, type Conditions } from "../../checker/index.js";
+import type { Conditions } from "../../checker/index.js";
 import {
   commonConditions,
   hasShapeOf,
@@ -187,7 +187,7 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   const symptomOf = symptomsAmong(unexplained);
   // The repeats of a confirmed lucky kill speak for the other runs with its symptom too.
   const confirmedLuck = [...doubtfulSubjects.keys()];
-  for (const [symptom, runs] of groupBy(unexplained, symptomOf)) {
+  for (const [symptom, runs] of Map.groupBy(unexplained, symptomOf)) {
     const alike = [...runs, ...confirmedLuck.filter((run) => symptomOf(run) === symptom)];
     const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other));
     if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
@@ -202,7 +202,7 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   }
 
   const isDoubtful = (run: Run): boolean => doubtfulSubjects.has(run) || joinedWithDoubt.has(explainingOf(run) ?? run);
-  const groups = groupBy(failed, (run) => subjectOf(run) ?? doubtfulSubjects.get(run) ?? symptomOf(run));
+  const groups = Map.groupBy(failed, (run) => subjectOf(run) ?? doubtfulSubjects.get(run) ?? symptomOf(run));
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
     return subject === undefined ? [] : { subject, runs, doubtfulRuns: runs.filter(isDoubtful) };
@@ -289,7 +289,7 @@ const isRare = ({ is_reproduced: isReproduced, measured }: Repeats): boolean =>
  */
 function symptomsAmong(runs: readonly FailedRun[]): (run: FailedRun) => string {
   const keyOf = (run: FailedRun): string => run.find ?? classesOf(run).join();
-  const losses = [...groupBy(runs, keyOf)]
+  const losses = [...Map.groupBy(runs, keyOf)]
     .filter(([, alike]) => alike.every(hasUnexplainedLoss))
     .toSorted(([, first], [, second]) => second.length - first.length);
 

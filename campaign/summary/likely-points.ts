@@ -9,7 +9,6 @@
 //   at a call on snapshot                 4 of 5           too many for chance, so the find names these calls
 //
 // The bug does not need such a point, so the point is no part of the find's cause, and does not decide which runs join it.
-import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { errorAtPoint, fileOfBite, pointOfBite } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
@@ -52,7 +51,7 @@ export function describeLikelyPoints(
   const failedTrials = failedRuns.map(bitesBeforeFailure).filter((bites) => bites.length > 0);
   const allTrials = allRuns.flatMap(bitesOfTrials).filter((bites) => bites.length > 0);
 
-  const files = [...groupBy(failedTrials.flat(), fileOfBite)].map(([file, bites]) => {
+  const files = [...Map.groupBy(failedTrials.flat(), fileOfBite)].map(([file, bites]) => {
     const failures = countAt(file, failedTrials);
     const trials = Math.max(failures, countAt(file, allTrials));
 

@@ -1,6 +1,6 @@
 // Says where in a run of a hunt the cause of its failure probably lies: in which trial, of which family, and under which
 // workload. The trials are those of the violation's window (checker/explain/window.ts).
-import { failuresOf, groupBy, type UnknownReason } from "../../checker/index.js";
+import { failuresOf, type UnknownReason } from "../../checker/index.js";
 import { familiesOf } from "../../nemesis/index.js";
 import { findAtSpeedOf, suspicionOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
 
@@ -93,7 +93,7 @@ function fittingFamiliesOf(run: ListedRun): readonly string[] {
 export function blamesOf(runs: readonly ListedRun[]): readonly Blame[] {
   const failed = runs.filter((run) => run.valid === false || suspicionOf(run) !== null);
 
-  return [...groupBy(failed, ({ find }) => find).values()].flatMap((alike) => {
+  return [...Map.groupBy(failed, ({ find }) => find).values()].flatMap((alike) => {
     const [first = [], ...others] = alike.map(fittingFamiliesOf);
     const common = first.filter((family) => others.every((families) => families.includes(family)));
 

@@ -3,7 +3,6 @@
 // "No violation" is worth only as much as what the system was made to do. So the summary counts that in the user's
 // terms: trials, elections, catch-ups, starts and shutdowns, and the pairs of a workload and a family of faults.
 // reach-text.ts puts these counts into words.
-import { groupBy } from "../../checker/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
 import type { TriedKind, Reached, ReachedRequest } from "../../run/index.js";
 import { familiesOf, familyNames, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
@@ -78,7 +77,7 @@ export function reachOf(tally: Tally): HuntReach {
   const { endedRuns, possiblePairs } = tally;
   const reached = endedRuns.flatMap(({ result }) => result.reached ?? []);
   const confirmedTrials = reached.flatMap(({ trials }) => trials.filter(({ confirmed }) => confirmed));
-  const trialsByFamily = groupBy(confirmedTrials.flatMap(familiesOf), (family) => family);
+  const trialsByFamily = Map.groupBy(confirmedTrials.flatMap(familiesOf), (family) => family);
 
   const untried = new Map(possiblePairs);
   const overTime: Totals[] = [];
@@ -133,7 +132,7 @@ export function reachOf(tally: Tally): HuntReach {
 
 /** A trial counts as tried once any of its faults has worked, so only this list shows a kind that never does. */
 function ineffectiveKindsOf(runs: readonly Reached[]): HuntReach["ineffective_kinds"] {
-  const byKind = groupBy(
+  const byKind = Map.groupBy(
     runs.flatMap((run) => run.fault_kinds ?? []),
     ({ kind }) => kind,
   );
@@ -177,7 +176,7 @@ function sumTransitions(runs: readonly Reached[]): TransitionCounts {
 
 function failedBootsOf(endedRuns: readonly DrawnRun[]): HuntReach["failed_boots"] {
   const failed = endedRuns.filter(({ result }) => result.error?.code === "system" && suspicionOf(result) === null);
-  return [...groupBy(failed, ({ cell }) => cell.nodes ?? null)].map(([nodes, runs]) => ({
+  return [...Map.groupBy(failed, ({ cell }) => cell.nodes ?? null)].map(([nodes, runs]) => ({
     nodes,
     runs: runs.map(({ run }) => run + 1),
     summary: runs[0]?.result.summary ?? "",

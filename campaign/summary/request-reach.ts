@@ -1,5 +1,4 @@
 // Adds up which kinds of requests the services of an application have sent during a hunt, and which of them were hit.
-import { groupBy } from "../../checker/index.js";
 import { itemAt } from "../../history/index.js";
 import type { Reached, ReachedRequest } from "../../run/index.js";
 
@@ -9,7 +8,7 @@ export function requestsOf(runs: readonly Reached[]): readonly ReachedRequest[] 
     workloads.some(({ judged }) => judged) ? requests : requests.map(withoutHits),
   );
 
-  return [...groupBy(all, ({ link, kind }) => `${link} ${kind}`).values()].map((alike) => {
+  return [...Map.groupBy(all, ({ link, kind }) => `${link} ${kind}`).values()].map((alike) => {
     const hit = new Set(alike.flatMap((request) => request.hit));
     const missed = new Set(alike.flatMap((request) => request.not_hit).filter((how) => !hit.has(how)));
     const retryHits = alike.reduce((sum, request) => sum + request.retry_hits, 0);

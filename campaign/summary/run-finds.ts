@@ -1,6 +1,5 @@
 // Makes the finds of a campaign, a simulated hunt, or a folder of results. They have no repeats that could show a cause, so
 // the runs with the same symptom (failure-key.ts) are one find, and the first of them stands for it.
-import { groupBy } from "../../checker/index.js";
 import { fromHere, orElse, plural } from "../../common/index.js";
 import { commandOnFile, isVirtualBackend, readPlanFields, rerunOfStored } from "../../plan/index.js";
 import { quoted, runDirectoryAt } from "../../run/index.js";
@@ -16,7 +15,7 @@ import type { SummaryRow } from "./summary.js";
 export function findsOfRuns(rows: readonly SummaryRow[], load?: HuntWork["load"]): readonly Find[] {
   const violated = rows.filter(({ valid }) => valid === false);
 
-  return [...groupBy(violated, failureKeyOf).values()].flatMap((alike): Find | [] => {
+  return [...Map.groupBy(violated, failureKeyOf).values()].flatMap((alike): Find | [] => {
     // The runs end in any order, so a resume may add a run that comes before the one that was kept.
     const subject = alike.find(({ kept }) => kept !== undefined) ?? alike[0];
     if (subject === undefined) return [];

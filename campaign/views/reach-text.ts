@@ -1,5 +1,4 @@
 // Says in words what a hunt on real nodes has reached (reach.ts), what it has not, and whether more time would help.
-import { groupBy } from "../../checker/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
 import { describeRuns } from "./find-text.js";
@@ -43,7 +42,7 @@ export function reachLines(reach: HuntReach): readonly SummaryLine[] {
   if (reach.longest_outage_ms !== undefined)
     totals.push(`outages of the outside service of up to ${formatDuration(reach.longest_outage_ms)}`);
 
-  const byModel = [...groupBy(reach.modelled_operations ?? [], (operation) => operation.split(".")[0])];
+  const byModel = [...Map.groupBy(reach.modelled_operations ?? [], (operation) => operation.split(".")[0])];
   const ofModels = byModel.map(([model, { length }]) => `${plural(length, "operation")} of ${model}`);
 
   return [
@@ -92,8 +91,8 @@ export function unreachedLines(reach: HuntReach): readonly SummaryLine[] {
 /** Describes pairs in few lines, as in `churn, clocks with set, watch`. Families with the same workloads share one. */
 function describePairs(pairs: readonly Pair[], reach: HuntReach): readonly string[] {
   const workloadsOf = (ofFamily: readonly Pair[]) => [...new Set(ofFamily.map(({ workload }) => workload))].join(", ");
-  const byFamily = [...groupBy(pairs, ({ family }) => titleOfFamily(reach, family))];
-  const byWorkloads = groupBy(byFamily, ([, ofFamily]) => workloadsOf(ofFamily));
+  const byFamily = [...Map.groupBy(pairs, ({ family }) => titleOfFamily(reach, family))];
+  const byWorkloads = Map.groupBy(byFamily, ([, ofFamily]) => workloadsOf(ofFamily));
   return [...byWorkloads].map(
     ([workloads, families]) => `${families.map(([family]) => family).join(", ")} with ${workloads}`,
   );

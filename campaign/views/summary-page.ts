@@ -1,7 +1,7 @@
 // Turns the summary of a campaign or a hunt into its HTML page. `reports/` draws the page; this file prepares its data.
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
-import { adviceOf, groupBy, ownerOf, strengthOf } from "../../checker/index.js";
+import { adviceOf, ownerOf, strengthOf } from "../../checker/index.js";
 import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
@@ -115,10 +115,10 @@ function reachOfPage(summary: Summary, hunt: HuntFigures, directory: string) {
 function pairCellsOf(reached: HuntReach, rows: readonly SummaryRow[], directory: string): readonly PairCell[] {
   const blames = blamesOf(rows);
   const untried = reached.untried_pairs.map((pair) => ({ ...pair, trials: 0 }));
-  const byTitle = groupBy([...reached.tried_pairs, ...untried], ({ family }) => titleOfFamily(reached, family));
+  const byTitle = Map.groupBy([...reached.tried_pairs, ...untried], ({ family }) => titleOfFamily(reached, family));
 
   return [...byTitle].flatMap(([title, ofFamily]) =>
-    [...groupBy(ofFamily, ({ workload }) => workload)].map(([workload, pairs]) => {
+    [...Map.groupBy(ofFamily, ({ workload }) => workload)].map(([workload, pairs]) => {
       const fitting = blames.filter(
         (blame) => titleOfFamily(reached, blame.family) === title && blame.workloads.includes(workload),
       );

@@ -2,7 +2,6 @@
 // have decided the same entries. Nodes report a hash of their log up to an index, in their status and in their final
 // logs. Two different hashes for one index prove that replicas have diverged, even if no client has noticed yet.
 import { plural } from "../../common/index.js";
-import { getOrCreate } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -57,8 +56,8 @@ export class Agreement {
   }
 
   #compare(group: number, index: number, observation: Observation): void {
-    const byIndex = getOrCreate(this.#observations, group, () => new Map<number, Observation>());
-    const first = getOrCreate(byIndex, index, () => observation);
+    const byIndex = this.#observations.getOrInsertComputed(group, () => new Map<number, Observation>());
+    const first = byIndex.getOrInsert(index, observation);
     if (first.node !== observation.node) this.#compared += 1;
     if (first.hash === observation.hash) return;
 

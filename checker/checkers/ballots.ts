@@ -5,7 +5,6 @@
 // - A node never returns to a ballot that it has left. This rule covers ballots that are not numbers.
 // - A restarted node does not lead under its old ballot, because it may have forgotten what it proposed.
 // - At most one node of a group leads under a ballot.
-import { getOrCreate } from "../common/values.js";
 import { seconds, secondsOf } from "../explain/moments.js";
 import type { StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -65,7 +64,7 @@ class BallotRules {
 
   checkPromiseIsKept(sample: BallotSample): void {
     const { timeNs, node, group, ballot } = sample;
-    const promise = getOrCreate(this.#promises, `${group} ${node}`, () => ({
+    const promise = this.#promises.getOrInsertComputed(`${group} ${node}`, () => ({
       current: ballot,
       abandoned: new Set<string>(),
     }));
@@ -86,7 +85,7 @@ class BallotRules {
     // name for the process that Minos observed (a string). The two kinds always differ, which would look like a
     // restart. So the type is part of `id`, and only incarnations of the same kind are compared.
     const id = `${group} ${ballot} ${node} ${typeof incarnation}`;
-    const first = getOrCreate(this.#leadingProcesses, id, () => ({ incarnation, timeNs }));
+    const first = this.#leadingProcesses.getOrInsertComputed(id, () => ({ incarnation, timeNs }));
     if (first.incarnation === incarnation) return;
 
     const [before = "", now = ""] = secondsOf(first.timeNs, timeNs);
@@ -96,7 +95,7 @@ class BallotRules {
 
   checkLeaderIsUnique(sample: BallotSample): void {
     const { timeNs, node, group, ballot } = sample;
-    const first = getOrCreate(this.#leaders, `${group} ${ballot}`, () => ({ node, timeNs }));
+    const first = this.#leaders.getOrInsertComputed(`${group} ${ballot}`, () => ({ node, timeNs }));
     if (first.node === node) return;
 
     const [before = "", now = ""] = secondsOf(first.timeNs, timeNs);

@@ -5,7 +5,7 @@
 import { plural } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Decided, JudgeGroup, LoggedCommand, NodeDecisions } from "../common/judge-input.js";
-import { addTo, canonical } from "../common/values.js";
+import { canonical } from "../common/values.js";
 import { keysOf } from "../common/access.js";
 
 export interface DecidedLogs {
@@ -66,7 +66,7 @@ function commandsByKey(log: readonly Decided[]): ReadonlyMap<string, readonly Lo
   const byKey = new Map<string, LoggedCommand[]>();
   for (const { command = null } of log) {
     if (command === null) continue;
-    for (const key of keysOf(command)) addTo(byKey, keyText(key), command);
+    for (const key of keysOf(command)) byKey.getOrInsert(keyText(key), []).push(command);
   }
   return byKey;
 }

@@ -4,7 +4,6 @@ import { plural } from "../../common/index.js";
 import type { NodeEvent, TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { groupBy } from "../common/values.js";
 import type { CheckerResult } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 import { replicasStuckAt } from "../recovery/lagging-replicas.js";
@@ -54,7 +53,7 @@ export function withNodesBehindOutage(result: CheckerResult, run: PackedRun): Ch
 /** Names each node that was started again and has not served since, in one sentence. Null if there is none. */
 function nodesNotBack(run: PackedRun, mayBeBlamed: (node: string) => boolean): string | null {
   const events = run.history.others.filter((event): event is NodeEvent => event.type === "node");
-  const descriptions = [...groupBy(events, ({ node }) => node)]
+  const descriptions = [...Map.groupBy(events, ({ node }) => node)]
     .filter(([node]) => mayBeBlamed(node))
     .map(([node, eventsOfNode]) => describeIfNotBack(node, eventsOfNode, run))
     .filter((description) => description !== null);

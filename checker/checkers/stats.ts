@@ -4,7 +4,6 @@
 // second measure includes the wait for a free client during a stall, and so avoids coordinated omission.
 import type { History, JsonValue } from "../../history/index.js";
 import { quantile } from "../common/quantile.js";
-import { getOrCreate } from "../common/values.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
 
 interface FunctionStats {
@@ -19,7 +18,7 @@ interface FunctionStats {
 
 export function checkStats(history: History): CheckerResult {
   const byFunction = new Map<string, FunctionStats>();
-  const statsOf = (index: number): FunctionStats => getOrCreate(byFunction, history.function(index), emptyStats);
+  const statsOf = (index: number): FunctionStats => byFunction.getOrInsertComputed(history.function(index), emptyStats);
   for (let index = 0; index < history.length; index++) statsOf(index).counts[history.outcome(index)] += 1;
   for (const stats of byFunction.values()) stats.latenciesNs = new Float64Array(stats.counts.ok);
 

@@ -9,7 +9,6 @@
 // The outer interval is used to excuse the system: it need not serve while a fault may be active. The inner interval
 // is used to claim that something was tested.
 import type { FaultEvent, FaultEvidence, FaultStage, HistoryEvent, LinkEvidence, TimeNs } from "../../history/index.js";
-import { groupBy } from "./values.js";
 
 export interface FaultSpan {
   /** The fault's index in the schedule. */
@@ -89,7 +88,7 @@ export interface Cut {
 /** The faults of a history, in the order of the schedule. */
 export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[] {
   const stages = events.filter((event) => event.type === "fault");
-  const stagesOf = groupBy(stages, ({ fault }) => fault);
+  const stagesOf = Map.groupBy(stages, ({ fault }) => fault);
   return [...stagesOf].map(([fault, stages]) => spanOf(fault, stages)).sort((left, right) => left.fault - right.fault);
 }
 

@@ -1,7 +1,7 @@
-// Canonical JSON, field access, short forms and grouping.
+// Canonical JSON, field access and short forms.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
-import { canonical, fieldOf, groupBy, show } from "./values.js";
+import { canonical, fieldOf, show } from "./values.js";
 
 describe("a value's text", () => {
   test("is JSON with the fields in order, at every depth", () => {
@@ -51,13 +51,4 @@ test("a value is shown whole up to 60 characters, and else its first 57 with an 
   expect(show("x".repeat(58))).toBe(`"${"x".repeat(58)}"`);
   expect(show("x".repeat(59))).toBe(`"${"x".repeat(27)}…${"x".repeat(28)}"`);
   expect(show({ b: 1, a: 2 })).toBe('{"a":2,"b":1}');
-});
-
-test("items with equal names are grouped in their order", () => {
-  const groups = groupBy(["apple", "bee", "ant", "bear", "cat"], (word) => word.slice(0, 1));
-  expect([...groups]).toEqual([
-    ["a", ["apple", "ant"]],
-    ["b", ["bee", "bear"]],
-    ["c", ["cat"]],
-  ]);
 });

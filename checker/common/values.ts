@@ -1,4 +1,4 @@
-// Small helpers that all checkers share: for reading JSON values of unknown shape, and for maps and lists.
+// Small helpers that all checkers share: for reading JSON values of unknown shape, and for lists.
 import { asWritten, canonical, fieldOf, type JsonValue } from "../../history/index.js";
 
 export { canonical, fieldOf };
@@ -24,40 +24,9 @@ export function show(value: JsonValue): string {
   return text.length <= maxShownLength ? text : `${text.slice(0, 28)}…${text.slice(-29)}`;
 }
 
-/** Groups items by a key. Both the groups and the items in them keep their order. */
-export function groupBy<Item, Key>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
-): ReadonlyMap<Key, readonly Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) addTo(groups, keyOf(item), item);
-  return groups;
-}
-
 /** Of all items with the same key, keeps only the first. */
 export const firstOfEach = <Item>(items: Iterable<Item>, keyOf: (item: Item) => unknown): Item[] =>
-  [...groupBy(items, keyOf).values()].flatMap((group) => group.slice(0, 1));
-
-/** Appends an item to the list under this key, and creates that list if it is missing. */
-export function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
-}
-
-/** The item under this key. A missing item is created and stored first. */
-export function getOrCreate<Key, Item>(
-  items: { get(key: Key): Item | undefined; set(key: Key, item: Item): unknown },
-  key: Key,
-  create: () => Item,
-): Item {
-  const existing = items.get(key);
-  if (existing !== undefined) return existing;
-
-  const created = create();
-  items.set(key, created);
-  return created;
-}
+  [...Map.groupBy(items, keyOf).values()].flatMap((group) => group.slice(0, 1));
 
 /** The value if it is an array, and otherwise an empty array. */
 export function arrayOrEmpty(value: JsonValue | undefined): readonly JsonValue[] {

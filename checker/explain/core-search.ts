@@ -13,7 +13,6 @@
 import { countWhile } from "../../common/index.js";
 import { itemAt } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
-import { addTo } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 
 /**
@@ -74,7 +73,7 @@ export class WriteIndex {
       for (const write of this.writersOf(value)) {
         if (inside.has(write)) continue;
         if (write.kind === "cas") needed.add(write.expected);
-        addTo(byTransition, `${write.expected}>${write.value}`, write);
+        byTransition.getOrInsert(`${write.expected}>${write.value}`, []).push(write);
       }
     }
 

@@ -8,7 +8,7 @@
 // answers prove.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { LoggedCommand } from "../common/judge-input.js";
-import { canonical, fieldOf, getOrCreate, groupBy } from "../common/values.js";
+import { canonical, fieldOf } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import type { Classified } from "./classify.js";
 import { isTransaction, keysWritten, valueObserved } from "../common/access.js";
@@ -88,11 +88,11 @@ export function missingWrites(
   operations: readonly Operation[],
   beforeNs = Number.POSITIVE_INFINITY,
 ): readonly MissingWrites[] {
-  const logged = groupBy(log, requestOf);
+  const logged = Map.groupBy(log, requestOf);
   const early = operations.filter(
     (operation) => isAcknowledgedWrite(operation) && (operation.returnNs ?? Infinity) < beforeNs,
   );
-  const acknowledged = groupBy(early, requestOf);
+  const acknowledged = Map.groupBy(early, requestOf);
   return [...acknowledged].flatMap(([text, among]) => {
     const lacking = among.length - countRequests(logged.get(text) ?? []);
     return lacking > 0 ? [{ lacking, among }] : [];
@@ -108,8 +108,8 @@ export function missingWrites(
  * earlier than the n-th such request of the history, so the time of that call is used.
  */
 export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
-  const sent = groupBy(operations, requestOf);
-  const logged = groupBy(log, requestOf);
+  const sent = Map.groupBy(operations, requestOf);
+  const logged = Map.groupBy(log, requestOf);
   let untilNs = Number.NEGATIVE_INFINITY;
   for (const [text, commands] of logged) {
     const calls = (sent.get(text) ?? []).map(({ callNs }) => callNs).toSorted((one, other) => one - other);
@@ -149,7 +149,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, appliesRepeat
     seen.add(id);
 
     const text = requestOf({ function: name, input });
-    const timesByState = getOrCreate(answers, text, () => new Map<string, number>());
+    const timesByState = answers.getOrInsertComputed(text, () => new Map<string, number>());
     const stateText = canonical(state);
     timesByState.set(stateText, (timesByState.get(stateText) ?? 0) + 1);
 
@@ -163,7 +163,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, appliesRepeat
 /** Counts the answers that the log does not explain. Each logged command explains at most one. */
 function countUnexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
-  for (const [text, group] of groupBy(operations, requestOf)) {
+  for (const [text, group] of Map.groupBy(operations, requestOf)) {
     // How often each value was found by this request in the log, and is not matched with an answer yet.
     const left = new Map(answers.get(text));
     for (const operation of group) {

@@ -5,7 +5,7 @@
 // Values are the numbers of engines/register/normalise.ts, where 0 is the initial value. A parameter `until` is a time:
 // only operations that were called by then count.
 import type { Operation } from "../../history/index.js";
-import { canonical, fieldOf, getOrCreate } from "../common/values.js";
+import { canonical, fieldOf } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { statusIn } from "../engines/register/fields.js";
 
@@ -73,7 +73,7 @@ export class RegisterFacts {
   }
 
   #usesOf(value: number): ValueUses {
-    return getOrCreate(this.#uses, value, () => ({ writers: [], observers: [] }));
+    return this.#uses.getOrInsertComputed(value, () => ({ writers: [], observers: [] }));
   }
 
   /** The value's writers that had begun by a given time, in order of call. */

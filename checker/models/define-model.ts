@@ -7,7 +7,7 @@
 // operations is legal if its set of possible states is not empty.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type AnyModel, type Model } from "../common/model.js";
-import { canonical, getOrCreate } from "../common/values.js";
+import { canonical } from "../common/values.js";
 
 /** The input and output types of each function: `{deposit: {input: number; output: null}; …}`. */
 export type FunctionTable<Functions> = {
@@ -264,7 +264,7 @@ function numberingOf<State>(equal: (left: State, right: State) => boolean, hash?
   const buckets = new Map<number | string, { readonly state: State; readonly text: string }[]>();
   let count = 0;
   return (state: State): string => {
-    const bucket = getOrCreate(buckets, hash?.(state) ?? 0, () => []);
+    const bucket = buckets.getOrInsert(hash?.(state) ?? 0, []);
     const known = bucket.find((entry) => equal(entry.state, state));
     if (known !== undefined) return known.text;
     const text = String(count++);

@@ -12,7 +12,6 @@ import {
   type ReadonlyList,
 } from "../../history/index.js";
 import { valueObserved } from "../common/access.js";
-import { addTo } from "../common/values.js";
 
 /** The models whose reads show the value of one write. */
 const singleValueModels: readonly string[] = ["register", "cas-register", "kv"];
@@ -93,7 +92,8 @@ function outvotedReads(operations: ReadonlyList<Operation>): ReadonlySet<number>
   const readsByValue = new Map<string, number[]>();
   for (const { index, callNs, returnNs, outcome, output } of operations) {
     if (callNs >= firstWriteNs) break;
-    if (outcome === "ok" && (returnNs ?? Infinity) < firstWriteNs) addTo(readsByValue, canonical(output), index);
+    if (outcome === "ok" && (returnNs ?? Infinity) < firstWriteNs)
+      readsByValue.getOrInsert(canonical(output), []).push(index);
   }
 
   const largestFirst = [...readsByValue.values()].sort((one, other) => other.length - one.length);

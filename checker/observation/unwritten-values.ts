@@ -4,7 +4,6 @@
 // stale reads, a replica that lags may return that value long after another one has returned a write.
 import { canonical, type JsonValue, type Operation } from "../../history/index.js";
 import { isTransaction, stepsIn, valueObserved, valueWritten, type TransactionStep } from "../common/access.js";
-import { getOrCreate } from "../common/values.js";
 
 export interface UnwrittenValues {
   /** The distinct values that were read before any operation began to write them. Each key has at most one of them. */
@@ -48,9 +47,9 @@ export function unwrittenValuesIn(operations: Iterable<Operation>): UnwrittenVal
     const surelyWrites = outcome === "ok" && operation.function !== "cas";
 
     for (const { isWrite, key, value } of stepsOf(operation)) {
-      const accesses = getOrCreate(keys, canonical(key), noAccesses);
-      if (isWrite) getOrCreate(accesses.writtenNs, canonical(value), () => callNs);
-      else getOrCreate(accesses.reads, canonical(value), () => ({ value, callNs, endNs: returnNs ?? Infinity }));
+      const accesses = keys.getOrInsertComputed(canonical(key), noAccesses);
+      if (isWrite) accesses.writtenNs.getOrInsert(canonical(value), callNs);
+      else accesses.reads.getOrInsertComputed(canonical(value), () => ({ value, callNs, endNs: returnNs ?? Infinity }));
       if (isWrite && surelyWrites) accesses.overwrittenNs = Math.min(accesses.overwrittenNs, returnNs ?? Infinity);
     }
   }

@@ -1,5 +1,4 @@
 // Turns the stalls that are left at the end of a run (write-stalls.ts) into symptoms: at most one for each group.
-import { groupBy } from "../common/values.js";
 import { outlastsBound, type Streak } from "./streaks.js";
 import { describeGroup, describeKeys, firstFaultNs, symptomOfStreaks } from "./symptom.js";
 import type { RecoveringRun, Symptom } from "./symptom.js";
@@ -20,7 +19,7 @@ export function findStalledWrites(run: RecoveringRun, skippedGroups: ReadonlySet
   // A stall of a group or a key also makes functions fail, so those would only repeat it.
   if (lasting.length === 0 && skippedGroups.size === 0) return symptomsOfFunctions(stalls, run);
 
-  return [...groupBy(lasting, ({ subject }) => subject.group)].map(([group, ofGroup]) => {
+  return [...Map.groupBy(lasting, ({ subject }) => subject.group)].map(([group, ofGroup]) => {
     const ofWholeGroup = ofGroup.filter(({ subject }) => subject.key === undefined);
     const shown = ofWholeGroup.length > 0 ? ofWholeGroup : ofGroup;
     const keys = shown.flatMap(({ subject }) => (subject.key === undefined ? [] : [subject.key]));

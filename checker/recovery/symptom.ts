@@ -6,7 +6,7 @@ import { plural } from "../../common/index.js";
 import { kindOfReason, some, type History, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { groupBy, show } from "../common/values.js";
+import { show } from "../common/values.js";
 import { systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
 import { warmUpOf } from "../common/warm-up.js";
 import { seconds } from "../explain/moments.js";
@@ -105,7 +105,7 @@ const operationsAt = (indices: readonly number[], history: History) =>
 export function whyRefusalsMayBeUsual(tries: readonly number[], run: RecoveringRun): string | null {
   const { history } = run;
   const kindOf = ({ error }: Operation): string => kindOfReason(error ?? "");
-  const byKind = [...groupBy(operationsAt(tries, history), kindOf)];
+  const byKind = [...Map.groupBy(operationsAt(tries, history), kindOf)];
   const [commonest] = byKind.toSorted(([, left], [, right]) => right.length - left.length);
   if (commonest === undefined) return null;
 

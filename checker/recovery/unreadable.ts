@@ -15,7 +15,7 @@ import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { lackedProcess, nodeEvents, runnerEvents, transactionFunction } from "../../history/index.js";
 import { isRefusedCas, keysOf, keysWritten } from "../common/access.js";
 import { withCommonestError } from "../common/errors.js";
-import { canonical, firstOfEach, getOrCreate, groupBy } from "../common/values.js";
+import { canonical, firstOfEach } from "../common/values.js";
 import { isOutOfService } from "./progress.js";
 import { firstTryNs, outlastsBound, Streaks, type Streak } from "./streaks.js";
 import { describeKeys, firstFaultNs, symptomOfStreaks, type RecoveringRun, type Symptom } from "./symptom.js";
@@ -57,7 +57,7 @@ function ofWorkloadKeys(run: RecoveringRun, skippedGroups: ReadonlySet<number>):
     return hasValue && servesOthers && workingReads.has(idOfFunction(streak.subject));
   };
 
-  return [...groupBy(streaks.open.filter(isSymptom), ({ subject }) => subject.node)].map(([node, ofNode]) => {
+  return [...Map.groupBy(streaks.open.filter(isSymptom), ({ subject }) => subject.node)].map(([node, ofNode]) => {
     const keys = ofNode.map(({ subject }) => subject.key);
     const symptom = symptomOfStreaks(describeProblem(node, keys), ofNode, run);
     const hasLasted = ofNode.some((streak) => outlastsBound(streak, history, run));
@@ -180,9 +180,13 @@ export function warnOfOverwrittenErrors(run: RecoveringRun): readonly string[] {
 
     const key = history.keyNumber(index);
     groupByKey[key] ??= run.groupOfKey(history.keys[key] ?? null);
-    const nodes = getOrCreate(groups, groupByKey[key], () => new Map<string | null, SinceStart>());
+    const nodes = groups.getOrInsertComputed(groupByKey[key], () => new Map<string | null, SinceStart>());
     const node = history.node(index);
-    const since = getOrCreate(nodes, node, () => ({ isServing: false, readable: new Set(), refused: new Map() }));
+    const since = nodes.getOrInsertComputed(node, () => ({
+      isServing: false,
+      readable: new Set(),
+      refused: new Map(),
+    }));
     const request = { function: history.function(index), key: null, input: null };
 
     if (keysWritten(request, setup?.declared?.reads).length > 0) {
@@ -194,7 +198,7 @@ export function warnOfOverwrittenErrors(run: RecoveringRun): readonly string[] {
       since.refused.delete(key);
       since.readable.add(key);
     } else if (since.isServing && !since.readable.has(key) && (node === null || mustAnswer(node, run))) {
-      const refusal = getOrCreate(since.refused, key, () => ({ reads: [], isOverwritten: false }));
+      const refusal = since.refused.getOrInsertComputed(key, () => ({ reads: [], isOverwritten: false }));
       refusal.reads.push(index);
       refusal.isOverwritten = false;
     }

@@ -17,7 +17,7 @@
 // load, so that the judge finds either a successful write or enough tries for a verdict.
 import { transactionFunction, type History, type JsonValue, type TimeNs } from "../../history/index.js";
 import { isRefusedCas, keysWritten } from "../common/access.js";
-import { canonical, getOrCreate } from "../common/values.js";
+import { canonical } from "../common/values.js";
 import { anyAnswer, type Effect } from "../common/effect.js";
 import { outlastsBound, Streaks, type RecoveryWindow, type Streak } from "./streaks.js";
 
@@ -132,7 +132,9 @@ export class WriteStalls {
       const keys = this.#keysWrittenBy(index);
       const name = history.function(index);
       if (keys.length > 0 || name === "cas")
-        getOrCreate(this.#ofFunctions, name, () => new Streaks<string>(history, this.options)).add(name, name, index);
+        this.#ofFunctions
+          .getOrInsertComputed(name, () => new Streaks<string>(history, this.options))
+          .add(name, name, index);
 
       if (keys.length > 0 && this.#lacksEffect(index)) {
         for (const [, subject] of keys.flatMap(({ ofKey, ofGroup }) => [ofKey, ofGroup]))

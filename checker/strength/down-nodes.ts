@@ -14,7 +14,6 @@ import {
 } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
-import { addTo, getOrCreate } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 type Interval = readonly [fromNs: TimeNs, untilNs: TimeNs];
@@ -53,7 +52,7 @@ export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, 
 
     const { stage, fault, evidence, time } = event;
     for (const node of event.targets) {
-      const faults = getOrCreate(requestedFaults, node, () => new Set<number>());
+      const faults = requestedFaults.getOrInsertComputed(node, () => new Set<number>());
       const fromNs = downSinceNs.get(node);
       if (stage === "requested") {
         faults.add(fault);
@@ -62,7 +61,7 @@ export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, 
         const isCertainlyDown = faults.has(fault) && !restarted.has(node) && showsDown(evidence, node);
         if (isCertainlyDown) downSinceNs.set(node, fromNs ?? time);
       } else if (stage === "heal-requested") {
-        if (fromNs !== undefined) addTo(intervals, node, [fromNs, time]);
+        if (fromNs !== undefined) intervals.getOrInsert(node, []).push([fromNs, time]);
         downSinceNs.delete(node);
         faults.clear();
       }

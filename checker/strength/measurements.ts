@@ -12,7 +12,7 @@ import { quantile } from "../common/quantile.js";
 import { droppedOperationsIn } from "./diagnosis.js";
 import { noOutages, type Outages } from "./outages.js";
 import { sweepOverlaps } from "./overlaps.js";
-import { getOrCreate, arrayOrEmpty, roundedRatio } from "../common/values.js";
+import { arrayOrEmpty, roundedRatio } from "../common/values.js";
 
 export interface MeasuredRun {
   readonly history: History;
@@ -235,7 +235,7 @@ export function meanConcurrency({ history }: MeasuredRun): number {
     counts: (index) => wasSent(history, index),
     completed(index, key, overlapping) {
       if (history.outcome(index) === "info") return;
-      const sums = getOrCreate(byKey, key, zero);
+      const sums = byKey.getOrInsertComputed(key, zero);
       sums.overlaps += overlapping;
       sums.answered += 1;
     },

@@ -18,7 +18,6 @@ import type { History, TimeNs } from "../../history/index.js";
 import { keysOf } from "../common/access.js";
 import { startOfPhase } from "../common/events.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { addTo, getOrCreate, groupBy } from "../common/values.js";
 import { lossesOf, periodsWithoutQuorum, type Period } from "./quorum.js";
 
 export interface Outages {
@@ -63,7 +62,7 @@ export function findOutages(run: OutageInput): Outages {
   const outagesByRoute: (readonly Period[])[] = [];
   for (const { node, group, byFunction } of loadByRoute(run)) {
     const members = groups.find((layout) => layout.group === group)?.members ?? [];
-    const tiers = [...groupBy(members, (member) => services?.[member]).values()];
+    const tiers = [...Map.groupBy(members, (member) => services?.[member]).values()];
     const servers = node === null ? (routesTo ?? members) : [node];
     const withoutQuorum = periodsWithoutQuorum({ servers, tiers }, losses);
 
@@ -94,9 +93,9 @@ function loadByRoute(run: OutageInput): readonly RouteLoad[] {
   for (let index = 0; index < history.length; index++) {
     const node = history.node(index);
     const group = groupOfOperation(index, run);
-    const byGroup = getOrCreate(byNode, node, () => new Map<number, RouteLoad>());
-    const load = getOrCreate(byGroup, group, () => ({ node, group, byFunction: new Map<string, number[]>() }));
-    addTo(load.byFunction, history.function(index), index);
+    const byGroup = byNode.getOrInsertComputed(node, () => new Map<number, RouteLoad>());
+    const load = byGroup.getOrInsertComputed(group, () => ({ node, group, byFunction: new Map<string, number[]>() }));
+    load.byFunction.getOrInsert(history.function(index), []).push(index);
   }
   return [...byNode.values()].flatMap((byGroup) => [...byGroup.values()]);
 }

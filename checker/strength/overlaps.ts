@@ -7,7 +7,7 @@
 // A separate sweep for each key would jump between them, which is slower than reading the history once from end to end.
 import { transactionFunction, type History } from "../../history/index.js";
 import { keysOf } from "../common/access.js";
-import { addTo, canonical, getOrCreate } from "../common/values.js";
+import { canonical } from "../common/values.js";
 
 /**
  * The callbacks of `sweepOverlaps`. The parameter `key` is not the key itself, but a small number that stands for it.
@@ -53,7 +53,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
         callsOnKey[key] = calls;
         maxOpen = Math.max(maxOpen, calls - ends);
         if (nth === 0) endedBeforeOnFirstKey[nextCall] = ends;
-        else addTo(endedBeforeOnFurtherKeys, nextCall, ends);
+        else endedBeforeOnFurtherKeys.getOrInsert(nextCall, []).push(ends);
       }
     }
   };
@@ -86,6 +86,6 @@ function keyNumbersIn(history: History): (index: number) => readonly number[] {
   return (index) => {
     const operation = hasTransactions ? history.at(index) : undefined;
     if (operation === undefined) return singleKeyLists[history.keyNumber(index)] ?? [];
-    return keysOf(operation).map((key) => getOrCreate(numbers, canonical(key), () => numbers.size));
+    return keysOf(operation).map((key) => numbers.getOrInsertComputed(canonical(key), () => numbers.size));
   };
 }

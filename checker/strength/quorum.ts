@@ -12,7 +12,6 @@
 import { nodeEvents, type HistoryEvent, type NodeEvent, type TimeNs } from "../../history/index.js";
 import type { FaultSpan, LossKind } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { groupBy } from "../common/values.js";
 import { showsDown } from "./down-nodes.js";
 
 export interface Period {
@@ -52,7 +51,7 @@ export function lossesOf({
  * are confirmed, and some make another node than their target exit by design.
  */
 function restartsOf(events: readonly HistoryEvent[], faults: readonly FaultSpan[], endNs: TimeNs): Loss[] {
-  const startsByNode = groupBy(nodeEvents(events, "started"), ({ node }) => node);
+  const startsByNode = Map.groupBy(nodeEvents(events, "started"), ({ node }) => node);
   const isDuringFault = ({ time }: NodeEvent): boolean =>
     faults.some(({ requested, confirmedOff }) => (requested ?? Infinity) <= time && time <= (confirmedOff ?? endNs));
 
@@ -74,7 +73,7 @@ export interface Route {
 
 /** The periods in which a route had no quorum, in the order of time. */
 export function periodsWithoutQuorum(route: Route, losses: readonly Loss[]): readonly Period[] {
-  const beginningAt = groupBy(losses, ({ fromNs }) => fromNs);
+  const beginningAt = Map.groupBy(losses, ({ fromNs }) => fromNs);
   const changesNs = [...new Set(losses.flatMap(({ fromNs, untilNs }) => [fromNs, untilNs]))];
 
   const periods: Period[] = [];

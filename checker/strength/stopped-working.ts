@@ -8,7 +8,6 @@ import type { History, TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { addTo } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
 
 /** Operations have stopped working if they succeed at most this often, relative to how often they did before. */
@@ -52,8 +51,8 @@ function operationsBySubject(run: PackedRun) {
     // `nodes` lacks the nodes that need not answer, such as one that has found its files damaged.
     if (node !== null && nodes.length > 0 && !nodes.includes(node)) continue;
 
-    addTo(byFunction, history.function(index), index);
-    if (node !== null && judgesNodes) addTo(byNode, node, index);
+    byFunction.getOrInsert(history.function(index), []).push(index);
+    if (node !== null && judgesNodes) byNode.getOrInsert(node, []).push(index);
   }
   return [...byFunction, ...byNode];
 }

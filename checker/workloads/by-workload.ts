@@ -8,7 +8,6 @@ import { isOfWorkload, workloadHistories, type History, type WorkloadHistory } f
 import { all, composeResults, resultsOf, type Checker } from "../common/checker.js";
 import type { Recorded } from "../common/judge-input.js";
 import { finishedRun, growingRun, packedRunOf, type PackedRun } from "../common/packed-run.js";
-import { getOrCreate } from "../common/values.js";
 import type { CheckerResult, Result, UnknownReason, Violation } from "../common/verdict.js";
 import { faultSpans } from "../common/faults.js";
 import { inWholeHistory, violationOfWorkload } from "./whole-indices.js";
@@ -50,7 +49,7 @@ function growingRunOf(run: RunOfWorkload): Recorded {
         return faultSpans(history.others);
       },
     });
-  return getOrCreate(growingRuns, history, create);
+  return growingRuns.getOrInsertComputed(history, create);
 }
 
 /** Wraps a checker so that it judges only the operations of the workload with this name. */

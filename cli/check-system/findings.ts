@@ -19,7 +19,6 @@ import {
   isRefusedCas,
   isTransaction,
   keysWritten,
-  groupBy,
   setupWarningsOf,
   type FaultSpan,
   type Verdict,
@@ -314,7 +313,7 @@ function* clientFindings(observed: Observed): Generator<Finding> {
     answered: advice.brokenClient,
     exited: afterExit,
   };
-  for (const [kind, errors] of groupBy(verdict.errors ?? [], ({ reason }) => brokenContractIn(reason))) {
+  for (const [kind, errors] of Map.groupBy(verdict.errors ?? [], ({ reason }) => brokenContractIn(reason))) {
     const [first] = errors;
     if (kind === null || first === undefined) continue;
 
@@ -445,7 +444,7 @@ function* faultFindings({ faults, advice }: Observed): Generator<Finding> {
 
   // A fault that Minos never began, for example because the run was over by then, says nothing about the description.
   const skipped = faults.filter(({ trouble, isBypassed }) => trouble?.stage === "void" && isBypassed !== true);
-  for (const [why, alike] of groupBy(skipped, ({ trouble }) => trouble?.why))
+  for (const [why, alike] of Map.groupBy(skipped, ({ trouble }) => trouble?.why))
     yield missing(
       `Minos did not try ${alike.map(({ kind }) => kind).join(", ")}: ${why}`,
       "run this check again when the system lasts through it",
@@ -463,7 +462,7 @@ function* faultFindings({ faults, advice }: Observed): Generator<Finding> {
 function* exitFindings({ events, advice }: Observed): Generator<Finding> {
   const exits = nodeEvents(events, "exited").filter(({ expected }) => !expected);
 
-  for (const [node, ofNode] of groupBy(exits, (exit) => exit.node)) {
+  for (const [node, ofNode] of Map.groupBy(exits, (exit) => exit.node)) {
     // A node that ends with success is probably a job, and its crash is then only a mistake in the roles.
     const findingOfExit = ofNode.every(({ detail }) => detail.code === 0) ? misleading : wrong;
     yield findingOfExit(

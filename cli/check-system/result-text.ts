@@ -1,7 +1,7 @@
 // Prints the result of `minos check-system`. A violation comes first, whatever else is wrong, because it may be the only
 // sight of a rare bug. The conclusion about the description comes next, and then its findings and the next command.
 import type { Verdict } from "../../checker/index.js";
-import { causeOf, failuresOf, groupBy, withoutSymptoms } from "../../checker/index.js";
+import { causeOf, failuresOf, withoutSymptoms } from "../../checker/index.js";
 import { exitCodeOf, type ExitCode, type Run } from "../../run/index.js";
 import { folded, labelled } from "../labelled.js";
 import { storyLines } from "../run-end.js";
@@ -31,7 +31,7 @@ export function linesOnViolation(run: ToldRun, colors: Colors): readonly string[
   if (failuresOf(verdict).length === 0) return [];
 
   // The smoke test goes on after a violation, so it may also have shown that a node does not recover.
-  const reasonsByCause = groupBy(withoutSymptoms(verdict.unknown), causeOf);
+  const reasonsByCause = Map.groupBy(withoutSymptoms(verdict.unknown), causeOf);
   const furtherProblems = [...reasonsByCause.values()].flatMap(([reason]) => reason?.brief ?? reason?.message ?? []);
 
   return [...storyLines(run, colors), ...furtherProblems.flatMap((problem) => folded("also", problem))];

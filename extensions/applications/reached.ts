@@ -1,6 +1,6 @@
 // Says what the run of an application has reached: which calls and requests its faults have hit, and how it has reacted.
 // run/judge/bites.ts explains why a regression needs that.
-import { faultSpans, groupBy } from "../../checker/index.js";
+import { faultSpans } from "../../checker/index.js";
 import { itemAt, redacted, requestBreakages } from "../../history/index.js";
 import type { History, SeenRequestKind } from "../../history/index.js";
 import {
@@ -87,9 +87,9 @@ function hitsIn(history: History): readonly Bite[] {
 function requestsIn({ others }: History): readonly ReachedRequest[] {
   const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>
     `${detail.link} ${detail.kind}`;
-  const breaksByKind = groupBy(requestBroken.in(others), keyOf);
+  const breaksByKind = Map.groupBy(requestBroken.in(others), keyOf);
 
-  return [...groupBy(requestKindSeen.in(others), keyOf)].map(([key, sightings]) => {
+  return [...Map.groupBy(requestKindSeen.in(others), keyOf)].map(([key, sightings]) => {
     const { link, kind, unreadable } = itemAt(sightings, 0).detail;
     const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
     const possible = requestBreakages.filter((how) =>

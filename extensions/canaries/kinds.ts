@@ -3,7 +3,7 @@
 // A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key
 // that has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a
 // real bug. A canary gets its time and its randomness from a `CanaryContext`, and so works in real and simulated runs.
-import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
+import { allowsStaleReads, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
 import { unknownName, type Random } from "../../common/index.js";
 import { effectIds, fieldOf, transactFunction, transactInputOf, type JsonValue } from "../../history/index.js";
@@ -187,7 +187,7 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
     if (value === undefined) return reply;
 
     const key = jsonOf(call.key);
-    const first = getOrCreate(firstValues, key, () => ({
+    const first = firstValues.getOrInsertComputed(key, () => ({
       output: value,
       node: firstValues.size % 2 === 0 ? call.node : null,
     }));

@@ -4,7 +4,7 @@
 // That run has many stale reads, and one violation would hide the others. So each stale read is judged alone, in a copy
 // of its key's history in which all other falsified answers are true again. The results are counted in bins, by how
 // long ago the value had been replaced.
-import { decide, groupBy } from "../../checker/index.js";
+import { decide } from "../../checker/index.js";
 import type { HistoryDocument, Operation } from "../../history/index.js";
 import type { FalsifiedAnswer } from "./canary-driver.js";
 
@@ -36,7 +36,7 @@ export function stalenessOf(
 ): Staleness {
   const truthByIndex = new Map(falsified.map(({ operation, truth }) => [operation, truth]));
   const staleReads = falsified.filter(isStaleRead);
-  const operationsByKey = groupBy(operations, ({ key }) => JSON.stringify(key));
+  const operationsByKey = Map.groupBy(operations, ({ key }) => JSON.stringify(key));
   const bins = binStartsMs.map((fromMs): Bin => ({ from_ms: fromMs, falsified: 0, caught: 0 }));
 
   for (const { operation: index, key, stale_ms: staleMs } of staleReads.slice(0, maxJudged)) {

@@ -13,7 +13,6 @@ import { itemAt, toArray, type JsonValue, type Operation, type TimeNs } from "..
 import {
   arrayOrEmpty,
   canonical,
-  groupBy,
   indicesByKey,
   isCalledIn,
   resultOf,
@@ -45,7 +44,7 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
   const isFinalRead = (operation: Operation): boolean => isCalledIn(events, operation, "final-read");
 
   const idsShownByNode = new Map<Operation["node"], ReadonlySet<string>>();
-  for (const [node, reads] of groupBy(committed.filter(isFinalRead), ({ node }) => node))
+  for (const [node, reads] of Map.groupBy(committed.filter(isFinalRead), ({ node }) => node))
     idsShownByNode.set(node, new Set(reads.flatMap(appendIdsReadBy)));
   const shows = (node: Operation["node"], { id }: Append): boolean => idsShownByNode.get(node)?.has(id) === true;
 

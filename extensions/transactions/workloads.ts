@@ -5,7 +5,6 @@
 //
 // Source of both workloads: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations"
 // (2020).
-import { groupBy } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import {
@@ -69,7 +68,7 @@ const transactionOf = (input: readonly MicroOperation[]): ClientRequest => ({
 
 /** The final reads: transactions that each read a few keys of one group. */
 function readsOf(keys: readonly JsonValue[], { groupOfKey }: WorkloadOptions): readonly ClientRequest[] {
-  const parts = [...groupBy(keys, groupOfKey).values()].flatMap((keysOfGroup) =>
+  const parts = [...Map.groupBy(keys, groupOfKey).values()].flatMap((keysOfGroup) =>
     chainsOf(keysOfGroup, keysInFinalRead),
   );
   return parts.map((part) => transactionOf(part.map((key) => ["r", key, null])));
@@ -103,7 +102,7 @@ export class Transactions {
     private readonly keyOf: (key: string) => string | number = (key) => key,
   ) {
     const { keys, options } = loadContext;
-    this.#groups = [...groupBy(keys, options.groupOfKey).values()].map((keysOfGroup) => ({
+    this.#groups = [...Map.groupBy(keys, options.groupOfKey).values()].map((keysOfGroup) => ({
       inUse: keysOfGroup.map(newKeyState),
       retired: [],
     }));

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { groupBy } from "../../checker/index.js";
 import { combineWorkloads, allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
@@ -9,7 +8,7 @@ import "../../extensions/streams/extension.js";
 const limits = { ...limitsOf(3, 3, 120_000), system: systemWith({ maxValueBytes: 2_000 }) };
 
 const trialsOf = (nemesis: string, other: ScheduleLimits = limits): readonly (readonly DrawnFault[])[] => [
-  ...groupBy(drawn({ ...other, seed: 1, nemesis }), ({ trial }) => trial).values(),
+  ...Map.groupBy(drawn({ ...other, seed: 1, nemesis }), ({ trial }) => trial).values(),
 ];
 const kindsOf = (faults: readonly DrawnFault[]): readonly string[] => faults.map(({ kind }) => kind);
 

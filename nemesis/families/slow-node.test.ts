@@ -1,12 +1,11 @@
 import { expect, test } from "vitest";
-import { groupBy } from "../../checker/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, systemWith } from "../testing/schedule-limits.js";
 
 function trialsOf(limits: ScheduleLimits) {
   const faults = drawn({ ...limits, seed: 1, nemesis: "slow-followers" });
   const foreground = faults.filter(({ background }) => background !== true);
-  return [...groupBy(foreground, ({ trial }) => trial).values()];
+  return [...Map.groupBy(foreground, ({ trial }) => trial).values()];
 }
 
 test("the leader goes while the disk of a follower is slow, and then all nodes restart", () => {

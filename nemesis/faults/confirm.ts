@@ -1,7 +1,6 @@
 // The loop that waits for a confirmation (`confirmation.ts`): it takes a sample of the targets (`observe.ts`), lets the
 // confirmation evaluate it, and repeats that until the fault is confirmed or the time is up.
 import { ReasonTally, type FaultEvidence } from "../../history/index.js";
-import { getOrCreate } from "../../checker/index.js";
 import type { Observer, Sample } from "./observe.js";
 import { mergeEvidence, type Observation, type Confirmation } from "./confirmation.js";
 
@@ -33,7 +32,8 @@ export async function confirm(
     const observation = confirmation.evaluate(sample);
     if (observation.confirmed || observation.isFinal === true) return observation;
 
-    for (const [node, reason] of sample.notReady ?? []) getOrCreate(reasons, node, () => new ReasonTally()).add(reason);
+    for (const [node, reason] of sample.notReady ?? [])
+      reasons.getOrInsertComputed(node, () => new ReasonTally()).add(reason);
     if (nowMs() >= giveUpMs || signal.aborted) {
       return { confirmed: false, evidence: withObstacles(observation.evidence, sample, reasons) };
     }

@@ -1,6 +1,5 @@
 // The view is a snapshot of the cluster as seen from outside, against which a fault is planned when it is due. This
 // file also has the arithmetic of links and majorities that planning needs.
-import { groupBy } from "../../checker/index.js";
 import {
   linkName,
   type DirectedLink,
@@ -53,7 +52,7 @@ export const majoritySize = (members: number): number => Math.floor(members / 2)
 
 /** Splits a group into its tiers: the members that run the same service. Only those can stand in for each other. */
 export const tiersOf = (layout: GroupLayout, services: System["services"]): readonly GroupLayout[] =>
-  [...groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
+  [...Map.groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
 
 /**
  * Returns one problem if no group has three members or more, and otherwise none. `reason` says why the fault needs so

@@ -1,7 +1,6 @@
 // Classifies what a history records by its *value shape*: a rough type in words, such as `numbers` or `lists of texts`.
 // If a history writes numbers and reads lists of numbers, it cannot be of a register. `object-kind.ts` draws such
 // conclusions, and its messages quote the shapes.
-import { getOrCreate } from "../../checker/index.js";
 import { fieldOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The text of an EDN value that has no JSON form, which is stored as `{"edn": "<text>"}`. Null for any other value. */
@@ -133,7 +132,7 @@ export function samplesOf(history: History): readonly Operation[] {
     nodeCount += 1;
     return new Map();
   };
-  const descend = (node: TraitTrie, trait: unknown): TraitTrie => getOrCreate(node, trait, createNode);
+  const descend = (node: TraitTrie, trait: unknown): TraitTrie => node.getOrInsertComputed(trait, createNode);
 
   // An operation is of a new sort if its path through the trie did not exist yet.
   const isNewSort = (index: number): boolean => {
@@ -152,7 +151,7 @@ export function samplesOf(history: History): readonly Operation[] {
     descend(node, summaryOf(history.output(index)));
     return nodeCount > nodeCountBefore;
   };
-  return getOrCreate(samplesByHistory, history, () => [...history.where(isNewSort)]);
+  return samplesByHistory.getOrInsertComputed(history, () => [...history.where(isNewSort)]);
 }
 
 /** The values in the input of an operation: the expected and the new one of a cas, and else the input itself. */

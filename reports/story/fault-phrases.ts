@@ -1,7 +1,6 @@
 // Says what Minos did to the system, as in "At 5.000 s, Minos paused n1 for 500 ms and delayed the messages to n1 by
 // 900 ms for 4.80 s." Each length is the measured one, from the request of a fault to the request of its end. Each
 // kind of fault words its own phrase, from the parts that this file gathers.
-import { groupBy } from "../../checker/index.js";
 import { timeOfStop } from "../../history/index.js";
 import type { PhraseParts } from "../../nemesis/index.js";
 import { byName } from "../order.js";
@@ -78,7 +77,7 @@ function toldTogether(faults: readonly FaultSpan[]): readonly (readonly FaultSpa
     const offsetNs = Math.max(Math.abs(first.fromNs - second.fromNs), Math.abs(first.toNs - second.toNs));
     return first.record.kind === second.record.kind && offsetNs <= sameTimeShare * (first.toNs - first.fromNs);
   };
-  return [...groupBy(faults, (fault) => faults.find((other) => isAlike(other, fault)) ?? fault).values()];
+  return [...Map.groupBy(faults, (fault) => faults.find((other) => isAlike(other, fault)) ?? fault).values()];
 }
 
 /** A sentence tells at most this many faults of a sequence, which are its last ones. */

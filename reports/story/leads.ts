@@ -9,7 +9,6 @@
 //   became follower at term #                  yes                    12 of 14
 //
 // A lead is only a correlation. It tells the reader where to begin, and may have nothing to do with the cause.
-import { getOrCreate, groupBy } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import type { LogEntry, LogTable } from "../logs/entries.js";
 import { logLevels, parseLine, withoutTimestamp } from "../logs/line.js";
@@ -102,7 +101,7 @@ function rankedForServices(ranked: readonly Occurrences[], { run, violation }: S
     (first, second) => first.periods.size - second.periods.size || namedCountOf(second) - namedCountOf(first),
   );
 
-  const byService = [...groupBy(byRelevance, ({ inScene }) => inScene[0]?.node).values()];
+  const byService = [...Map.groupBy(byRelevance, ({ inScene }) => inScene[0]?.node).values()];
   return Array.from({ length: maxLeads }, (_, turn) => byService.flatMap((kinds) => kinds[turn] ?? [])).flat();
 }
 
@@ -114,7 +113,11 @@ function occurrencesByKind({ earlier, fromNs, toNs }: Scene, entries: readonly L
     const { timeNs, kind, text } = entry;
     if (kind === null || continuesLine.test(text)) continue;
 
-    const occurrences = getOrCreate(byKind, kind, () => ({ inScene: [], periods: new Set<number>(), laterCount: 0 }));
+    const occurrences = byKind.getOrInsertComputed(kind, () => ({
+      inScene: [],
+      periods: new Set<number>(),
+      laterCount: 0,
+    }));
     if (timeNs > toNs + aftermathNs) occurrences.laterCount += 1;
     else if (timeNs >= fromNs) occurrences.inScene.push(entry);
     else occurrences.periods.add(countWhile(startsNs.length, (index) => (startsNs[index] ?? 0) <= timeNs));

@@ -10,7 +10,7 @@
 //
 // The steps of a sequence overlap and belong together. So the unit here is a single fault, or all faults of one series.
 // But if the damage was done long before it showed, the first faults matter most, and so each counts by itself.
-import { groupBy, type Violation } from "../../checker/index.js";
+import type { Violation } from "../../checker/index.js";
 import type { ReportedKinds } from "../encode-payload.js";
 import { windowOf } from "../viewer/src/facts.js";
 import { faultsDuring, type FaultSpan, type Span } from "../viewer/src/faults.js";
@@ -103,7 +103,7 @@ function mayMatterTo({ group }: Violation, { record }: FaultSpan, { payload }: R
 }
 
 const groupedBySeries = (faults: readonly FaultSpan[]): readonly Disturbance[] => [
-  ...groupBy(faults, ({ record }) => record.spec.series ?? record.fault).values(),
+  ...Map.groupBy(faults, ({ record }) => record.spec.series ?? record.fault).values(),
 ];
 
 /** The first disturbance, and as many of the next ones as a reader can take in. */

@@ -13,7 +13,6 @@ import {
   type LoadControl,
 } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
-import { getOrCreate } from "../../checker/index.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 import { RetryBreaks } from "./retry-breaks.js";
 import { type BackgroundContext, type BackgroundRequests } from "./background-requests.js";
@@ -234,6 +233,6 @@ export class ClientFaults implements ClientControl {
   }
 
   #clients(node: NodeName): NodeClients {
-    return getOrCreate(this.#nodes, node, newClients);
+    return this.#nodes.getOrInsertComputed(node, newClients);
   }
 }

@@ -1,6 +1,6 @@
 // Creates the load of a run. A workload usually draws it from the seed, but a plan may also list each operation with
 // its time. `minos shrink` needs such a list, because it can then remove one operation without changing the others.
-import { keysOf, groupBy } from "../../checker/index.js";
+import { keysOf } from "../../checker/index.js";
 import type { Clients, GroupLayout, NodeName } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../../workloads/index.js";
@@ -31,7 +31,7 @@ export function listOperations(events: readonly HistoryEvent[]): readonly Listed
   const calls = events.filter((event) => event.type === "invoke");
   /** The threads that have sent operations to more than one node. */
   const roamingThreads = new Set<number>();
-  for (const [thread, callsOfThread] of groupBy(calls, (call) => call.thread)) {
+  for (const [thread, callsOfThread] of Map.groupBy(calls, (call) => call.thread)) {
     if (callsOfThread.some(({ node }) => node !== callsOfThread[0]?.node)) roamingThreads.add(thread);
   }
 

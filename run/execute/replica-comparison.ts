@@ -6,7 +6,7 @@
 // digest may not match the position in the log that it states, because few systems read both atomically. So the
 // comparison is repeated until the replicas agree, or one difference has lasted: 5 s if the digests state the same
 // position, and the plan's `recovery_bound_ms` if they state none.
-import { canonical, groupBy, show, systemViolation, type Violation } from "../../checker/index.js";
+import { canonical, show, systemViolation, type Violation } from "../../checker/index.js";
 import { askDigest, type Digest, type GroupLayout, type NodeName, type Runtime } from "../../cluster/index.js";
 import { messageOf, plural, withLimit } from "../../common/index.js";
 import type { RunnerDetails, TimeNs } from "../../history/index.js";
@@ -203,10 +203,10 @@ async function readRound(
   intact.sort((a, b) => a.node.localeCompare(b.node));
 
   const sets: (readonly Replica[])[] = [];
-  for (const ofShard of groupBy(intact, ({ group, shard }) => canonical([group, shard ?? null])).values()) {
+  for (const ofShard of Map.groupBy(intact, ({ group, shard }) => canonical([group, shard ?? null])).values()) {
     // Only the replicas at the most common position are compared. Two replicas that lag by the same amount are not
     // compared with each other, because they may be in the middle of a catch-up.
-    const byPosition = [...groupBy(ofShard, setIdOf).values()];
+    const byPosition = [...Map.groupBy(ofShard, setIdOf).values()];
     const [commonest = [], ...others] = byPosition.toSorted((a, b) => b.length - a.length);
     const [first] = commonest;
     if (first === undefined) continue;
@@ -243,9 +243,9 @@ function differencesIn(
 function differenceIn(set: readonly Replica[], options: ComparisonOptions, recoveryBoundMs: number): Difference | null {
   const [first] = set;
   // Nearly all sets are equal, and comparing whole digests shows that far sooner than comparing each key.
-  if (first === undefined || groupBy(set, ({ data }) => canonical(data)).size === 1) return null;
+  if (first === undefined || Map.groupBy(set, ({ data }) => canonical(data)).size === 1) return null;
 
-  const replicasByValue = (key: string) => groupBy(set, ({ data }) => canonical([key in data, data[key] ?? null]));
+  const replicasByValue = (key: string) => Map.groupBy(set, ({ data }) => canonical([key in data, data[key] ?? null]));
   const differingKeys = keysOf(set).filter((key) => replicasByValue(key).size > 1);
   const [firstKey] = differingKeys.toSorted(new Intl.Collator("en", { numeric: true }).compare);
   if (firstKey === undefined) return null;
@@ -265,6 +265,6 @@ function differenceIn(set: readonly Replica[], options: ComparisonOptions, recov
 
 /** For example "on n1 and n3", or "on n1 and before the restart on n1 and n2". */
 function describeHolders(replicas: readonly Replica[]): string {
-  const byTime = groupBy(replicas, ({ isBeforeRestart }) => (isBeforeRestart ? "before the restart on" : "on"));
+  const byTime = Map.groupBy(replicas, ({ isBeforeRestart }) => (isBeforeRestart ? "before the restart on" : "on"));
   return [...byTime].map(([when, holders]) => `${when} ${holders.map(({ node }) => node).join(" and ")}`).join(" and ");
 }

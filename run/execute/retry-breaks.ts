@@ -9,7 +9,6 @@
 //
 // Only a few combinations of the two places show such a mistake. So each request of the operation is combined with each
 // request of the retry, including those of a login, before any combination is repeated.
-import { getOrCreate } from "../../checker/index.js";
 import type { BreakPoint, Breakage } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 
@@ -60,7 +59,7 @@ export class RetryBreaks {
   }
 
   #triedOf(name: string, how: Breakage): Set<string> {
-    return getOrCreate(this.#tried, `${name} ${how}`, () => new Set<string>());
+    return this.#tried.getOrInsertComputed(`${name} ${how}`, () => new Set<string>());
   }
 }
 

@@ -7,7 +7,7 @@
 // So the sign must come from the node that fails, in the life in which it fails. For an end, it must be a part of the
 // last exception (common/last-exception.ts). For an outage, no other exception may have followed it, and an error must
 // be among the last that the clients got.
-import { groupBy, hasSurvivedLastWords, lastWordsOf, type Violation } from "../../checker/index.js";
+import { hasSurvivedLastWords, lastWordsOf, type Violation } from "../../checker/index.js";
 import { isAboutLostConnection, showsMistake } from "../../cluster/index.js";
 import { isChatter, lastExceptionIn } from "../../common/index.js";
 import { kindOfReason, nodeEvents, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
@@ -86,7 +86,7 @@ export class Outage {
     this.#nodeEvents = history.others.filter((event) => event.type === "node").filter(({ time }) => time <= atNs);
 
     const calls = Array.from({ length: history.calledBy(atNs) }, (_, index) => index);
-    for (const [node, ofNode] of groupBy(calls, (index) => history.node(index))) {
+    for (const [node, ofNode] of Map.groupBy(calls, (index) => history.node(index))) {
       const lifeNs = this.#startOfLife(node);
       const ofLife = ofNode.filter((index) => history.callNs(index) >= lifeNs);
       if (ofLife.length > 0) this.#answersByNode.set(node, this.#lastAnswersTo(ofLife));
@@ -169,7 +169,7 @@ export class Outage {
       history.outcome(index) === "ok" && history.completedNs(index) <= this.atNs + lastCallsNs;
     const sinceNs = history.callNs(calls.at(-1) ?? 0) - lastCallsNs;
 
-    const failing = [...groupBy(calls, (index) => history.function(index)).values()].flatMap((ofFunction) => {
+    const failing = [...Map.groupBy(calls, (index) => history.function(index)).values()].flatMap((ofFunction) => {
       const lastCalls = ofFunction.filter((index) => history.callNs(index) >= sinceNs);
       const failed = lastCalls.filter((index) => !isServed(index));
       if (2 * failed.length <= lastCalls.length) return [];

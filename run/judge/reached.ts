@@ -2,7 +2,7 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import { faultSpans, groupBy, recordedExcuses, type Verdict } from "../../checker/index.js";
+import { faultSpans, recordedExcuses, type Verdict } from "../../checker/index.js";
 import {
   runnerEvents,
   trialAt,
@@ -136,7 +136,7 @@ function faultKindsIn({ others }: History): readonly TriedKind[] {
   const stages = others.filter((event) => event.type === "fault");
   const due = faultSpans(stages.filter(({ evidence }) => evidence.no_effect?.cause !== "load-ended"));
 
-  return [...groupBy(due, ({ kind }) => kind)].map(([kind, faults]) => {
+  return [...Map.groupBy(due, ({ kind }) => kind)].map(([kind, faults]) => {
     const missed = faults.filter(({ confirmedOn }) => confirmedOn === null);
     const why = missed[0]?.trouble?.why;
     return { kind, faults: faults.length, confirmed: faults.length - missed.length, why: why && redacted(why) };

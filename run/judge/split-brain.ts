@@ -14,7 +14,7 @@
 // - The lead may go back and forth. A node then refuses writes in between, or lets them wait. So the other node must
 //   have done neither, and the two must have taken turns many times.
 // - Each key may have a leader of its own. So the two must have written a common key.
-import { CauseWindows, faultSpans, groupBy, warmUpOf } from "../../checker/index.js";
+import { CauseWindows, faultSpans, warmUpOf } from "../../checker/index.js";
 import type { FaultSpan, SplitBrain, Verdict, Violation, WarmUp } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import { canonical, type History, type JsonValue, type TimeNs } from "../../history/index.js";
@@ -216,6 +216,6 @@ function handoversIn(writes: readonly Write[]): number {
 
 function hasCommonKey(writes: readonly Write[]): boolean {
   const changes = writes.flatMap(({ node, keys }) => keys.map((key) => ({ node, key: canonical(key) })));
-  const byKey = [...groupBy(changes, ({ key }) => key).values()];
+  const byKey = [...Map.groupBy(changes, ({ key }) => key).values()];
   return byKey.some((ofKey) => ofKey.some(({ node }) => node !== ofKey[0]?.node));
 }

@@ -6,7 +6,6 @@
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { groupBy } from "../../checker/index.js";
 import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
 import { parseLine, type NodeLog } from "../../reports/index.js";
 import { maxLineBytes } from "../read-lines.js";
@@ -93,7 +92,7 @@ function chooseLines(lines: readonly string[], focus: number, limits: LogLimits)
   const kept = new Set(indices.filter(isNear));
 
   const farIndices = indices.filter((index) => !isNear(index));
-  const byKind = [...groupBy(farIndices, (index) => parseLine(lines[index] ?? "").kind)];
+  const byKind = [...Map.groupBy(farIndices, (index) => parseLine(lines[index] ?? "").kind)];
   const rarestFirst = byKind.toSorted(([, first], [, second]) => first.length - second.length);
 
   const kinds: string[] = [];

@@ -1,5 +1,4 @@
 // What the rules share: the subject of a rule, and the transformations of its sample.
-import { getOrCreate } from "../../checker/index.js";
 import type { Asked } from "../../plan/index.js";
 import { isNightly } from "../testing/cases.js";
 import { checked, type Answer, type Format } from "./formats.js";
@@ -38,7 +37,7 @@ export class Subject {
   check(format: Format, steps: readonly SampleOperation[], own: Asked = {}): Answer {
     const options = { ...this.asked, ...own };
     const id = JSON.stringify([this.model, format, steps, options]);
-    return getOrCreate(answers, id, () => checked(format, this.model, steps, options));
+    return answers.getOrInsertComputed(id, () => checked(format, this.model, steps, options));
   }
 
   /** Requires one of these verdicts in each of the formats. */

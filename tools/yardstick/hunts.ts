@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
-import { groupBy, type Verdict } from "../../checker/index.js";
+import type { Verdict } from "../../checker/index.js";
 import { exitCodes, jsonLines, readJsonLines, readStoredVerdict, type RunDirectory } from "../../run/index.js";
 import { runsBelow } from "./runs-below.js";
 import { huntOptionsOf, type HuntRow } from "./hunt-rows.js";
@@ -59,7 +59,9 @@ function readRun({ bug }: HuntRow, directory: RunDirectory, beganMs: number): Hu
 export function outcomeOfHunt(runs: readonly HuntRun[], seconds: number): HuntOutcome {
   const countsOf = (valid: HuntRun["valid"]) => {
     const some = runs.filter((run) => run.valid === valid && !run.isTheBug);
-    return Object.fromEntries([...groupBy(some, ({ label }) => label)].map(([label, { length }]) => [label, length]));
+    return Object.fromEntries(
+      [...Map.groupBy(some, ({ label }) => label)].map(([label, { length }]) => [label, length]),
+    );
   };
   const times = runs.flatMap(({ isTheBug, endedAfterS }) => (isTheBug ? endedAfterS : []));
   return {

@@ -1,5 +1,4 @@
 // The text of bench/YARDSTICK.md, and README's sentence about it.
-import { groupBy } from "../../checker/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
 import { huntScore, huntSections, markOf } from "./hunt-page.js";
@@ -11,7 +10,7 @@ import { controlOf, optionsOf, rows, type Row } from "./rows.js";
 function verdictsOf(results: readonly Result[]): string {
   const labelOf = ({ valid, found }: Result): string =>
     valid === true ? "valid" : `${valid === false ? "violated" : "unknown"} (${found.join(", ")})`;
-  return [...groupBy(results, labelOf)].map(([label, { length }]) => `${length} ${label}`).join("; ");
+  return [...Map.groupBy(results, labelOf)].map(([label, { length }]) => `${length} ${label}`).join("; ");
 }
 
 /** The runs of a row, without those of `--again`. */

@@ -3,7 +3,7 @@
 // A run of a hunt has several workloads, and sooner or later every kind of fault. So a symptom of a hunted bug never
 // asks what the whole run lacks. "No server has died" is a claim about the trial of the violation and the one before
 // it (`recentFaults`), and a stale read may stand beside whatever the other workloads make of the same stale answers.
-import { groupBy, type Verdict } from "../../checker/index.js";
+import type { Verdict } from "../../checker/index.js";
 import { callErrors, type StatusSample } from "../../cluster/index.js";
 import { type FaultEvent } from "../../history/index.js";
 import { faultOfKind } from "../../nemesis/index.js";
@@ -396,7 +396,7 @@ const acknowledgedLoss = /^(?:lost write|forked CAS|duplicate id|duplicate offse
 function recentChangesOfLeader(seen: Evidence): number {
   const sinceNs = Math.min(...recentFaults(seen).map(({ beganNs }) => beganNs));
   const recent = seen.replaced.filter(({ timeNs }) => timeNs >= sinceNs);
-  return Math.max(0, ...[...groupBy(recent, ({ group }) => group).values()].map(({ length }) => length));
+  return Math.max(0, ...[...Map.groupBy(recent, ({ group }) => group).values()].map(({ length }) => length));
 }
 
 export const committedTruncated: Symptom = {

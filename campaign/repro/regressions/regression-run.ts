@@ -1,6 +1,5 @@
 // Lists the checks of `minos ci`. Each regression is one check, and the mode of its runs may add further ones.
 import { dirname, join } from "node:path";
-import { groupBy } from "../../../checker/index.js";
 import { orElse } from "../../../common/index.js";
 import { huntCommandOf, systemLabelOf } from "../../../plan/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
@@ -57,7 +56,7 @@ function sharedRunsOf(regressions: readonly Regression[]): ReadonlyMap<Regressio
   };
 
   const runs = new Map<Regression, SharedRun>();
-  for (const [key, alike] of groupBy(regressions, keyOf)) {
+  for (const [key, alike] of Map.groupBy(regressions, keyOf)) {
     const run = key === undefined || alike[0] === undefined ? undefined : kindOf(alike[0]).sharing?.runOf(alike);
     if (run !== undefined) for (const regression of alike) runs.set(regression, run);
   }

@@ -1,7 +1,7 @@
 // Finds the experiments in the folder of a run or of a regression, and repeats them for `minos replay`.
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { groupBy, type Experiment } from "../../../checker/index.js";
+import type { Experiment } from "../../../checker/index.js";
 import type { Plan } from "../../../run/index.js";
 import { experimentKindOf } from "../../extension.js";
 import type { StoredRepro } from "../repro.js";
@@ -30,7 +30,7 @@ export function experimentsIn(repro: StoredRepro, find?: number): readonly Store
 }
 
 export async function replayExperiments(plan: Plan, all: readonly StoredExperiment[], context: CiContext) {
-  const runs = groupBy(all, (experiment) =>
+  const runs = Map.groupBy(all, (experiment) =>
     kindToRepeat(experiment.kind).repeatsAlone === true ? experiment : experiment.kind,
   );
   const replayed: (StoredExperiment & { readonly outcome: Outcome })[] = [];

@@ -7,7 +7,6 @@
 //
 // Many passes in one living cluster save the time of a boot for each. With a single pass, each try has a fresh cluster,
 // which some bugs need. This file turns a candidate and a number of passes into a plan file, and estimates its length.
-import { groupBy } from "../../../checker/index.js";
 import {
   beginsAtOnce,
   hasUpgrade,
@@ -62,7 +61,7 @@ export const trialsOf = ({ injected }: Pick<Candidate, "injected">): readonly nu
 
 /** The faults of each sequence. A background fault stands alone. */
 export const sequencesOf = (injected: readonly InjectedFault[]): readonly (readonly InjectedFault[])[] => [
-  ...groupBy(injected, ({ fault, index }) =>
+  ...Map.groupBy(injected, ({ fault, index }) =>
     fault.sequence === undefined ? index : `${fault.trial} ${fault.sequence}`,
   ).values(),
 ];

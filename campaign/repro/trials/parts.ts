@@ -11,7 +11,6 @@
 //
 // The guesses begin at the trial that fits the violation's window best. Apart from that, what came last is most likely
 // needed.
-import { groupBy } from "../../../checker/index.js";
 import type { Random } from "../../../common/index.js";
 import { detailsOf } from "../../../nemesis/index.js";
 import type { InjectedFault } from "../injected-faults.js";
@@ -101,7 +100,7 @@ export function removablePartsOf(
 
   const { injected, workloads, modelWrites = [], keepsTimes } = candidate;
   const parts = [
-    ...[...groupBy(injected, trialOf).values()].flatMap(partsOfTrial),
+    ...[...Map.groupBy(injected, trialOf).values()].flatMap(partsOfTrial),
     ...injected.flatMap(partsOfDetails),
     ...(workloads.length > 1 ? workloads.map((name) => partOf([keyOfWorkload(name)])) : []),
     ...(keepsTimes && !find.hasFixedTimes ? [{ ...partOf([keyOfRecordedTimes]), size: sizeOfRecordedTimes }] : []),
@@ -163,7 +162,7 @@ function chancesOfEachTrial({ seenMs, suspectedTrials }: Find, trials: readonly 
 export function guesserFor(find: Find, candidate: Candidate): (random: Random) => readonly Key[] {
   const { symptom } = find;
   const { injected, workloads, modelWrites = [], keepsTimes } = candidate;
-  const trials = [...groupBy(injected, trialOf).values()].map(sequencesOf);
+  const trials = [...Map.groupBy(injected, trialOf).values()].map(sequencesOf);
 
   const chances = chancesOfEachTrial(find, trialsOf(candidate));
   const chanceOfWorkload = (name: string): number => {

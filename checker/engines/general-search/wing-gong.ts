@@ -17,7 +17,7 @@ import type { EngineAnswer } from "../engine.js";
 import type { Model } from "../../common/model.js";
 import { borrowSearchMemory, giveBackSearchMemory, type SearchMemory } from "./search-memory.js";
 import { sortByTime } from "../../common/sort-by-time.js";
-import { canonical, getOrCreate } from "../../common/values.js";
+import { canonical } from "../../common/values.js";
 
 /** Searches for a linearization. The caller must have dropped failed operations. Throws BudgetExhausted. */
 export function searchWingGong<State>(
@@ -388,7 +388,7 @@ class Search<State> {
     for (let rank = this.#completed; rank < this.#byRank.length; rank++) {
       const { function: name, key, input } = this.#operation(rank);
       const text = `${name} ${canonical(key)} ${canonical(input)}`;
-      const kind = getOrCreate(kinds, text, (): UnknownKind => ({ index: kinds.size, ranks: [], used: 0 }));
+      const kind = kinds.getOrInsertComputed(text, (): UnknownKind => ({ index: kinds.size, ranks: [], used: 0 }));
       this.#kinds[kind.index] = kind;
       kind.ranks.push(rank);
       this.#kindOf.push(kind);

@@ -1,6 +1,6 @@
 // Puts the finds of the cells into a verdict. The checker of effects has judged each id, so a find only chooses which of
 // those violations is shown, and adds its experiment.
-import { groupBy, maxShown, unknownReason, type UnknownReason, type Violation } from "../../../checker/index.js";
+import { maxShown, unknownReason, type UnknownReason, type Violation } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import type { IdFailure, IdVerdicts } from "../effects/checker.js";
@@ -85,7 +85,7 @@ export function withFindsOfCells(
   const sortOf = ({ symptom }: IdFailure): string => `${symptom.class} ${symptom.is_suspect}`;
   const isLikeFind = (failure: IdFailure): boolean => ofFinds.some((ofFind) => sortOf(ofFind) === sortOf(failure));
   const others = failuresAmong(verdicts.keys(), verdicts).filter((failure) => !isLikeFind(failure));
-  const shown = [...ofFinds, ...[...groupBy(others, sortOf).values()].flatMap((alike) => alike.slice(0, maxShown))];
+  const shown = [...ofFinds, ...[...Map.groupBy(others, sortOf).values()].flatMap((alike) => alike.slice(0, maxShown))];
 
   const violations: Violation[] = shown.flatMap(({ doubt, explain }) => (doubt === undefined ? explain() : []));
   const suspects = shown.flatMap(({ doubt, explain }) =>

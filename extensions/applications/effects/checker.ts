@@ -19,8 +19,6 @@ import {
   answers,
   canonical,
   FinalReadRule,
-  getOrCreate,
-  groupBy,
   isMarkedAsFinal,
   isNotNull,
   listsOf,
@@ -113,7 +111,7 @@ class Findings {
 
   add(name: string, id: string, explain: () => Violation, cause = ""): void {
     this.byId.set(id, { symptom: { class: name, ...this.kind }, explain });
-    const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
+    const ids = this.#idsByClass.getOrInsertComputed(name, () => new Set<string>());
     if (ids.has(id)) return;
 
     ids.add(id);
@@ -228,7 +226,7 @@ function judgeSequences(run: Recorded) {
   if (reference !== undefined) findings.doubt = asideReason(reference);
 
   for (const { occurrences, listing } of effects.sequences) {
-    for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values()) {
+    for (const ofRoute of Map.groupBy(occurrences, ({ call }) => routeOf(call)).values()) {
       findings.kind = kindOf(effects, listing !== null, ofRoute[0]?.call?.route);
       const explainer = listing === null ? explainers.service : explainers.client;
       judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);

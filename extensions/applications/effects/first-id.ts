@@ -7,7 +7,7 @@
 //   restless    submit ── call ── call ── call ── call ── ca┤
 import { formatDuration, plural } from "../../../common/index.js";
 import { nodeEvents, runnerEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
-import { groupBy, unknownReason, type UnknownReason } from "../../../checker/index.js";
+import { unknownReason, type UnknownReason } from "../../../checker/index.js";
 import { deliveryOf, judgesCalls } from "./promise.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";
@@ -32,8 +32,8 @@ export function firstSeriesOf({ calls, submissions, firstFaultNs }: Effects): re
     (call) => call.timeNs < firstFaultNs && hasSucceeded(call) && submittedIdsOf(call) !== "",
   );
 
-  return [...groupBy(calm, submittedIdsOf).values()].slice(0, comparedCount).map((ofId) => {
-    const byRoute = [...groupBy(ofId, routeOf).values()];
+  return [...Map.groupBy(calm, submittedIdsOf).values()].slice(0, comparedCount).map((ofId) => {
+    const byRoute = [...Map.groupBy(ofId, routeOf).values()];
     return byRoute.toSorted((one, other) => other.length - one.length)[0] ?? [];
   });
 }
@@ -111,7 +111,7 @@ export function whyNoFaultBegan(others: readonly HistoryEvent[], noEffect: Unkno
 
   // A worker that may exit is started again each time, so nothing else would tell that it has never worked.
   const exits = nodeEvents(others, "exited").filter(({ time }) => time <= stall.time);
-  const looping = [...groupBy(exits, ({ node }) => node)].find(([, ofNode]) => ofNode.length >= minExitsOfLoop);
+  const looping = [...Map.groupBy(exits, ({ node }) => node)].find(([, ofNode]) => ofNode.length >= minExitsOfLoop);
   if (looping !== undefined) {
     const [node, { length: exitCount }] = looping;
     const message = `${seen}: ${node} has exited ${exitCount} times`;

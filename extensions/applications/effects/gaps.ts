@@ -1,6 +1,6 @@
 // Says what a run has not seen of the application's own nodes. The rules of checker.ts ask only about accepted ids and listed
 // effects, so they would hold without a word for a node that never answers, whose calls never count, or that lists less than the others.
-import { groupBy, canonical, unknownReason, withCommonestError, type UnknownReason } from "../../../checker/index.js";
+import { canonical, unknownReason, withCommonestError, type UnknownReason } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { Operation, TimeNs } from "../../../history/index.js";
 import { whyTurnedAway } from "./calls.js";
@@ -16,7 +16,7 @@ const maxLagNs = 1e9;
 /** The submits of each node that has accepted none of many. */
 function submitsOfIdleNodes({ submissions }: Effects): readonly (readonly Operation[])[] {
   const all = submissions.all.flatMap(({ submits }) => submits).filter(({ node }) => node !== null);
-  return [...groupBy(all, ({ node }) => node).values()].filter(
+  return [...Map.groupBy(all, ({ node }) => node).values()].filter(
     (submits) => submits.length >= minAttempts && submits.every(({ outcome }) => outcome !== "ok"),
   );
 }
@@ -36,7 +36,7 @@ export function whyNodeIsSilent(effects: Effects): UnknownReason | null {
 /** Says that all calls of one node were turned away, so that none of them could have been a duplicate. Null otherwise. */
 export function whyCallerFails({ promise, calls }: Effects): UnknownReason | null {
   const attempts = calls.filter(({ ids, result }) => ids.length > 0 && result !== "lookup" && result !== "refused");
-  const failing = [...groupBy(attempts, ({ caller }) => caller).values()].find(
+  const failing = [...Map.groupBy(attempts, ({ caller }) => caller).values()].find(
     (ofCaller) => ofCaller.length >= minAttempts && !ofCaller.some(hasSucceeded),
   );
   return judgesCalls(promise) ? whyTurnedAway(failing ?? []) : null;
@@ -52,7 +52,7 @@ export const warningsOfIdleNodes = (effects: Effects): readonly string[] =>
 export function whyListingsDiffer({ sequences }: Effects): UnknownReason | null {
   const listed = sequences.flatMap(({ listing, occurrences }) => (listing === null ? [] : { listing, occurrences }));
 
-  for (const ofKey of groupBy(listed, ({ listing }) => canonical(listing.key)).values()) {
+  for (const ofKey of Map.groupBy(listed, ({ listing }) => canonical(listing.key)).values()) {
     const lastByNode = new Map(ofKey.map((sequence) => [sequence.listing.node, sequence]));
     if (lastByNode.size < 2) continue;
 

@@ -9,7 +9,6 @@
 //   {"order": 1100000042, "crc": 1100000007}         The other values of `crc` are no ids, so this one is ignored.
 //   "Order 1100000042, after order 1100000041"       The ids of this text recur without any fault, so the second stands aside.
 //   {"orders": [1100000041, 1100000042]}             Each such list repeats an id without any fault, so that one stands aside.
-import { getOrCreate } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import type { Place } from "./events.js";
 import { routeOf } from "./routes.js";
@@ -68,8 +67,8 @@ export function occurrencesOf(
   const usageByRouteAndPlace = new Map<string, Usage>();
   const strangersByPlace = new Map<string, Set<number>>();
   const usageOf = (call: TimedCall, { name }: Place): Usage =>
-    getOrCreate(usageByRouteAndPlace, `${routeOf(call)}\n${name}`, () => new Usage());
-  const strangersAt = ({ name }: Place): Set<number> => getOrCreate(strangersByPlace, name, () => new Set());
+    usageByRouteAndPlace.getOrInsertComputed(`${routeOf(call)}\n${name}`, () => new Usage());
+  const strangersAt = ({ name }: Place): Set<number> => strangersByPlace.getOrInsertComputed(name, () => new Set());
   const hasRandomNumbers = (place: Place): boolean => strangersAt(place).size > maxConstants;
 
   const submittedAmong = (ids: readonly number[], call: TimedCall): readonly number[] =>

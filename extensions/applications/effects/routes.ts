@@ -7,7 +7,6 @@
 //               A route with a promise of its own is stated too, and leaves the other routes as they are.
 //   attempted   A fault has refused its call on the route, and no call on another route has taken that one's place.
 //   usual       Each id of the warm-up took the route. That is only a habit, so its absence is only suspicious.
-import { getOrCreate } from "../../../checker/index.js";
 import type { Effects, Submission, TimedCall } from "./submissions.js";
 import type { EffectsPromise, ServiceCall } from "./events.js";
 
@@ -39,7 +38,7 @@ export function owedRoutes(
 ): (submission: Submission) => OwedRoute | undefined {
   const { promise, submissions, warmUp } = effects;
   const callsById = new Map<string, TimedCall[]>();
-  for (const call of effects.calls) for (const id of call.ids) getOrCreate(callsById, String(id), () => []).push(call);
+  for (const call of effects.calls) for (const id of call.ids) callsById.getOrInsert(String(id), []).push(call);
 
   // The later half of the ids of the warm-up may still have been under way when the next fault came.
   const early = submissions.all.filter(({ submits: [{ callNs }] }) => callNs >= warmUp.fromNs && callNs < warmUp.toNs);

@@ -12,7 +12,7 @@ import {
   type Operation,
   type TimeNs,
 } from "../../../history/index.js";
-import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
+import { arrayOrEmpty, canonical, warmUpOf, type WarmUp } from "../../../checker/index.js";
 import { hitLanded, isOfCellsFault } from "../cells/events.js";
 import { occurrencesOf } from "./occurrences.js";
 import { deliveryOf, effectsFrom, judgesCalls, judgesListings, promisesOnly, routesOf } from "./promise.js";
@@ -69,7 +69,7 @@ export class Submissions {
   add(submit: Operation): void {
     const id = textOf(submit.input);
     const key = canonical(submit.key);
-    const withId = getOrCreate(this.#byId, id, (): Submission[] => []);
+    const withId = this.#byId.getOrInsert(id, []);
 
     const known = withId.find((candidate) => candidate.key === key);
     const submission: Submission = known ?? { id, key, submits: [submit], accepted: null };
@@ -212,13 +212,15 @@ function lackOfListings({ sequences }: Effects, isLate: (listing: Operation) => 
   for (const sequence of sequences) {
     const { listing } = sequence;
     if (listing !== null && isLate(listing))
-      getOrCreate(lastByKey, canonical(listing.key), () => new Map()).set(listing.node, sequence);
+      lastByKey.getOrInsertComputed(canonical(listing.key), () => new Map()).set(listing.node, sequence);
   }
 
   const idsBySequence = new Map<EffectSequence, ReadonlySet<string>>();
   return ({ id, key }, accepted) => {
     const last = [...(lastByKey.get(key)?.values() ?? [])];
-    const lacking = last.filter((sequence) => !getOrCreate(idsBySequence, sequence, () => idsOf(sequence)).has(id));
+    const lacking = last.filter(
+      (sequence) => !idsBySequence.getOrInsertComputed(sequence, () => idsOf(sequence)).has(id),
+    );
     if (last.length > 0 && lacking.length === 0) return undefined;
 
     const later = lacking.find(({ listing }) => listing !== null && listing.callNs > (accepted.returnNs ?? Infinity));

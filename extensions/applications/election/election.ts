@@ -13,7 +13,6 @@ import { countWhile, plural } from "../../../common/index.js";
 import { itemAt, some, type History, type JsonValue, type TimeNs } from "../../../history/index.js";
 import {
   firstRefused,
-  getOrCreate,
   packedRunOf,
   show,
   unknownReason,
@@ -150,7 +149,8 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
     survivedHandovers: 0,
   };
   const excusesByThread = new Map<number, readonly Excuse[]>();
-  const allOf: ExcusesOf = (tenure) => getOrCreate(excusesByThread, tenure.thread, () => excusesOf(tenure, history));
+  const allOf: ExcusesOf = (tenure) =>
+    excusesByThread.getOrInsertComputed(tenure.thread, () => excusesOf(tenure, history));
 
   for (const { key, operations } of history.byKey()) {
     const tenures = tenuresIn(operations, history);

@@ -6,7 +6,6 @@
 //   {"order": 1100000042, "follows": 1100000041}         order   and   follows
 //   {"items": [{"id": 1100000041}, {"id": 1100000042}]}  items.*.id
 //   POST /charges/1100000042                             path after charges
-import { getOrCreate } from "../../../checker/index.js";
 import type { Place } from "../effects/events.js";
 import { base64TextOf, fieldsOfJson, idsIn, idsOf, type Field, type ServiceRequest } from "./request.js";
 import { pathOf } from "./routes.js";
@@ -48,12 +47,12 @@ export function placesOf(request: ServiceRequest, fields: readonly Field[]): rea
 
   for (const field of [{ name: "path", value: pathOf(request) }, ...fields.flatMap(unpacked)]) {
     for (const [place, id] of idsWithPlacesIn(field)) {
-      if (ids.has(id)) getOrCreate(idsByPlace, place, () => new Set()).add(id);
+      if (ids.has(id)) idsByPlace.getOrInsertComputed(place, () => new Set()).add(id);
       unplaced.delete(id);
     }
   }
 
-  for (const id of unplaced) getOrCreate(idsByPlace, "body", () => new Set()).add(id);
+  for (const id of unplaced) idsByPlace.getOrInsertComputed("body", () => new Set()).add(id);
   return Array.from(idsByPlace, ([name, ofPlace]) => ({ name, ids: [...ofPlace] }));
 }
 

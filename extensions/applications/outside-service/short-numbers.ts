@@ -5,7 +5,6 @@
 //
 // One call cannot tell them apart, and two routes that are taken for one would make a correct application seem to repeat its effect.
 // So a number stays in the name until the third id has brought a third one, and for good if ids share one, or an id has two.
-import { getOrCreate } from "../../../checker/index.js";
 
 const maxTemplates = 1_000;
 const idsWithOwnRoute = 2;
@@ -28,7 +27,7 @@ export class ShortNumbers {
     const place = `${general} ${service}`;
     if (general === name || (!this.#templates.has(place) && this.#templates.size >= maxTemplates)) return name;
 
-    const template = getOrCreate(this.#templates, place, (): Template => ({
+    const template = this.#templates.getOrInsertComputed(place, (): Template => ({
       idsByName: new Map(),
       numbersAre: "unknown",
     }));

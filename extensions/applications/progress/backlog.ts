@@ -8,7 +8,6 @@ import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "../effe
 import { isRefusedForGood } from "../effects/refused-for-good.js";
 import { judgesCalls, judgesListings, promisesOnly } from "../effects/promise.js";
 import { webhookBacklogOf, type WebhookBacklog } from "../webhooks/backlog.js";
-import { groupBy } from "../../../checker/index.js";
 
 export interface Backlog {
   /** The accepted ids that lack an effect. */
@@ -52,7 +51,7 @@ function mayKeepRefusedId(history: History): boolean {
   const answers = [
     ...history.where((index) => history.callNs(index) > refusedNs && history.function(index) === settledFunction),
   ];
-  const answersByNode = groupBy(answers, ({ node }) => node);
+  const answersByNode = Map.groupBy(answers, ({ node }) => node);
   return (
     !answersByNode.values().every((ofNode) => ofNode.some(({ output }) => output === true)) || answers.length === 0
   );

@@ -8,7 +8,6 @@
 // Each value that stands beside an id becomes a key of that id, and the values of a message without an id vote on which id it is
 // about (votes.ts). fields.ts says how much each vote weighs. A vote that is too weak gives only a guess. Minos reports no guess, but it
 // learns from one, so that all steps of a chain become certain together, usually with the third id.
-import { getOrCreate } from "../../../checker/index.js";
 import { Field, forgetOldest, type Key } from "./fields.js";
 import type { PossibleKey } from "./possible-keys.js";
 import {
@@ -151,8 +150,7 @@ export class GivenKeys {
 
   /** A label may have a word of the data, so new fields keep coming, and the unused ones must make room. */
   #fieldAt(name: string, noun: string | undefined): Field {
-    const field = getOrCreate(
-      this.#fields,
+    const field = this.#fields.getOrInsertComputed(
       name,
       () => new Field(noun === undefined ? undefined : this.#fieldsByNoun.get(noun)),
     );

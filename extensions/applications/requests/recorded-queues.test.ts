@@ -7,7 +7,6 @@
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { getOrCreate } from "../../../checker/index.js";
 import { nodeName } from "../../../cluster/names.js";
 import { Conversation } from "./conversation.js";
 import type { Side } from "./protocols/protocol.js";
@@ -33,7 +32,7 @@ function waysIn(recording: string): ReadonlyMap<number, readonly string[]> {
   const { trace } = recordingTrace();
   const conversations = new Map<number, Conversation>();
   const ways = new Map<number, string[]>();
-  const note = (id: number, step: string): number => getOrCreate(ways, id % 100, () => []).push(step);
+  const note = (id: number, step: string): number => ways.getOrInsert(id % 100, []).push(step);
 
   for (const json of text.toString().trim().split("\n")) {
     const line = JSON.parse(json) as Line;
@@ -42,7 +41,7 @@ function waysIn(recording: string): ReadonlyMap<number, readonly string[]> {
     if (!("bytes" in line)) continue;
 
     const link = { from: nodeName(line.from), to: nodeName(line.to) };
-    const conversation = getOrCreate(conversations, line.connection, () => new Conversation(trace, link));
+    const conversation = conversations.getOrInsertComputed(line.connection, () => new Conversation(trace, link));
     conversation.read(line.side, Buffer.from(line.bytes, "latin1"), 0, ({ step, moment, ids, idsOfAnswer }) => {
       for (const id of moment === "request" ? ids : idsOfAnswer)
         note(id, moment === "request" ? step : `${step} answer`);

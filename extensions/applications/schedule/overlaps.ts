@@ -13,7 +13,6 @@ import { plural } from "../../../common/index.js";
 import { nodeEvents, runnerEvents, type FaultEvent, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import {
   faultSpans,
-  groupBy,
   maxShown,
   numberIn,
   seconds,
@@ -185,7 +184,7 @@ function whyUntested(calls: readonly OpenCall[], workerCount: number, contendedC
 
 export function judgeOverlaps(submissions: Submissions, events: readonly HistoryEvent[]) {
   const calls = openCallsIn(events, submissions);
-  const callsByKey = [...groupBy(calls, ({ submission }) => submission.key).values()];
+  const callsByKey = [...Map.groupBy(calls, ({ submission }) => submission.key).values()];
   const workers = new Set(calls.map(({ caller }) => caller));
   const faults = [...excusingFaults(events, workers), ...longHoldsIn(events, workers)];
   const standstills = standstillsIn(events);

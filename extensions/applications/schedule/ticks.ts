@@ -5,7 +5,7 @@
 // after an outage, does the work of several periods at once. So each tick states the time for which it was due, either
 // in its call to the outside service or in the client's listing, and only these times are compared.
 import { fieldOf, type HistoryEvent, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
-import { arrayOrEmpty, groupBy } from "../../../checker/index.js";
+import { arrayOrEmpty } from "../../../checker/index.js";
 import { deliveries, serviceCalled, type Delivery, type ServiceCall } from "../effects/events.js";
 import { dueMsOf } from "./events.js";
 
@@ -56,7 +56,7 @@ export function scheduleIn(
   const listings = all.filter((operation) => operation.function === ticksFunction);
   const ticks = listings.length > 0 ? listedTicks(listings) : calledTicks(events);
   const known = ticks.filter(({ seenNs }) => seenNs <= untilNs);
-  return { ...promise, jobs: [...groupBy(known, ({ call }) => `${call?.route} ${call?.path}`).values()] };
+  return { ...promise, jobs: [...Map.groupBy(known, ({ call }) => `${call?.route} ${call?.path}`).values()] };
 }
 
 const calledTicks = (events: readonly HistoryEvent[]): readonly Tick[] =>
@@ -79,7 +79,7 @@ function listedTicks(listings: readonly Operation[]): readonly Tick[] {
   const ticks: Tick[] = [];
   const counts = new Map<number, number>();
   for (const listing of later) {
-    for (const [dueMs, copies] of groupBy(dueTimesOf(listing), (timeMs) => timeMs)) {
+    for (const [dueMs, copies] of Map.groupBy(dueTimesOf(listing), (timeMs) => timeMs)) {
       const unseen = copies.slice(counts.get(dueMs) ?? 0);
       if (dueMs <= oldUntilMs || unseen.length === 0) continue;
 

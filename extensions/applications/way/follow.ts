@@ -1,7 +1,6 @@
 // Follows the id of a violation through its run, chooses a healthy id to stand beside it, and finds where their ways
 // (way.ts) part. The healthy id is one that was submitted at about the same time, met no fault, and went the most
 // common way. So what differs between the two is seldom chance.
-import { groupBy } from "../../../checker/index.js";
 import { isOfVariant } from "../cells/cell.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import {
@@ -38,12 +37,12 @@ const effectCountOf = ({ steps }: Followed): number => steps.filter(({ effect })
 
 /** The ids that had an effect, and no second one on its route. Of a client's listings, the last ones count. */
 function idsWithOneEffect({ sequences }: Effects): ReadonlySet<string> {
-  const bySource = groupBy(sequences, (sequence) =>
+  const bySource = Map.groupBy(sequences, (sequence) =>
     sequence.listing ? JSON.stringify(sequence.listing.key) : sequence,
   );
   const latest = [...bySource.values()].flatMap((alike) => alike.slice(-1));
   const groups = latest.flatMap(({ occurrences }) => [
-    ...groupBy(occurrences, ({ id, call }) => `${id} ${call?.route}`).values(),
+    ...Map.groupBy(occurrences, ({ id, call }) => `${id} ${call?.route}`).values(),
   ]);
 
   const ids = new Set(groups.flat().map(({ id }) => id));
@@ -77,7 +76,7 @@ function healthyBeside(failed: Submission, { run }: Scene, traffic: Traffic, ind
 
   const mostEffects = Math.max(...candidates.map(effectCountOf));
   const healthy = candidates.filter((way) => effectCountOf(way) === mostEffects && !way.steps.some(isDisturbed));
-  const byShape = [...groupBy(healthy, ({ steps }) => steps.map(signatureOf).join()).values()];
+  const byShape = [...Map.groupBy(healthy, ({ steps }) => steps.map(signatureOf).join()).values()];
   return byShape.sort((first, second) => second.length - first.length)[0]?.[0] ?? null;
 }
 

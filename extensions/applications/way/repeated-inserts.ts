@@ -6,7 +6,6 @@
 //   two rows for one id         INSERT, answer lost   INSERT      POST   POST
 //
 // In the second case each row has a key of its own, and the calls are not at fault. Only the requests tell the two apart.
-import { groupBy } from "../../../checker/index.js";
 import type { RepeatedInsert } from "../effects/events.js";
 import type { Effects, Submission, TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
@@ -19,7 +18,7 @@ export function submissionsWithTwoEffects({ calls, submissions }: Effects): read
     .filter(({ result }) => result === "carried-out")
     .flatMap(({ ids, route }) => ids.map((id) => ({ id, route })));
 
-  const seconds = [...groupBy(effects, ({ id, route }) => `${id} ${route}`).values()].flatMap(
+  const seconds = [...Map.groupBy(effects, ({ id, route }) => `${id} ${route}`).values()].flatMap(
     (alike) => alike[1] ?? [],
   );
   return [...new Set(seconds.flatMap(({ id }) => submissions.find(String(id), null) ?? []))];
@@ -55,7 +54,7 @@ function doubleInsertsOf(
   const ofFirstNode = inOrder.filter(({ caller }) => caller === inOrder[0]?.caller);
   const inserts = ofFirstNode.filter((request) => isPlainInsert(request.kind) && mayHaveAddedRow(request));
 
-  return [...groupBy(inserts, ({ kind }) => kind).values()].flatMap(([first, second]) => {
+  return [...Map.groupBy(inserts, ({ kind }) => kind).values()].flatMap(([first, second]) => {
     if (first === undefined || second === undefined) return [];
     return first.time <= (submit.returnNs ?? Infinity) ? { first, second } : [];
   });
@@ -71,13 +70,13 @@ export function repeatedInsertsOf(
   requests: readonly TracedRequest[],
 ): readonly RepeatedInsert[] {
   const named = requests.flatMap((request) => request.ids.map((id) => ({ id: String(id), request })));
-  const byId = groupBy(named, ({ id }) => id);
+  const byId = Map.groupBy(named, ({ id }) => id);
   const doublesOf = (submission: Submission) =>
     doubleInsertsOf(submission, byId.get(submission.id)?.map(({ request }) => request) ?? []);
 
   const duplicates = new Set(duplicated);
   const healthy = submissions.all.filter((submission) => submission.accepted !== null && !duplicates.has(submission));
-  const ofHealthy = groupBy(healthy.flatMap(doublesOf), ({ first }) => first.kind);
+  const ofHealthy = Map.groupBy(healthy.flatMap(doublesOf), ({ first }) => first.kind);
   const isUsual = (kind: string): boolean => (ofHealthy.get(kind)?.length ?? 0) > healthy.length / 2;
 
   return duplicated.flatMap((submission) => {

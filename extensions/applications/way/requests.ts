@@ -7,7 +7,6 @@
 //   UPDATE jobs SET taken … RETURNING …     names another id or finds no work, so the node has turned away
 //
 // Only the first three are certain. The others are inferred, and the diagram shows them as such.
-import { getOrCreate, groupBy } from "../../../checker/index.js";
 import type { Effects } from "../effects/submissions.js";
 import { countWhile } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
@@ -89,10 +88,10 @@ export class RequestIndex {
     );
     const sorted = telling.sort((first, second) => first.time - second.time);
     const naming = sorted.filter(({ ids }) => ids.length > 0);
-    const namingByKind = groupBy(naming, ({ kind }) => kind);
+    const namingByKind = Map.groupBy(naming, ({ kind }) => kind);
 
     for (const request of [...namingByKind.values()].filter((ofKind) => !servesListings(ofKind, effects)).flat()) {
-      for (const id of request.ids) getOrCreate(this.#namingById, id, () => []).push(request);
+      for (const id of request.ids) this.#namingById.getOrInsert(id, []).push(request);
     }
 
     for (const { connection, time } of requests)
@@ -100,9 +99,9 @@ export class RequestIndex {
 
     this.#namingKinds = new Set(namingByKind.keys());
     this.#broken = sorted.filter(({ broken }) => broken !== undefined);
-    this.#byTransaction = groupBy(sorted, ({ transaction }) => transaction);
-    this.#byConnection = groupBy(sorted, ({ connection }) => connection);
-    this.#byCaller = groupBy(sorted, ({ caller }) => caller);
+    this.#byTransaction = Map.groupBy(sorted, ({ transaction }) => transaction);
+    this.#byConnection = Map.groupBy(sorted, ({ connection }) => connection);
+    this.#byCaller = Map.groupBy(sorted, ({ caller }) => caller);
   }
 
   /** The requests that name an id, and the others of their transactions. */

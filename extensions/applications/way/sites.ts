@@ -14,7 +14,7 @@
 // A read changes nothing, so it does not matter whether a worker dies before or after it. And a worker that dies after a
 // write leaves the same behind as one that has lost the answer to it, so both ids get the same site. If Minos cannot
 // see the ids in the queue, a worker that dies after its first read is thus like one that has never got the id.
-import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
+import { firstOfEach, maxShown } from "../../../checker/index.js";
 import { createRandom } from "../../../common/index.js";
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import type { LossSite } from "../effects/events.js";
@@ -310,7 +310,7 @@ function groupedBySite(located: readonly LocatedId[], countOfRuns: CountOfRuns):
   const certain = new Set(located.flatMap(({ sites }) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
   const hasOtherExplanation = ({ sites }: LocatedId): boolean => sites.slice(1).some(({ site }) => certain.has(site));
 
-  const groups = [...groupBy(located, ({ sites }) => sites[0]?.site).values()];
+  const groups = [...Map.groupBy(located, ({ sites }) => sites[0]?.site).values()];
   const doubtful = groups.filter((alike) => alike.every(hasOtherExplanation));
   const others = groups.filter((alike) => !doubtful.includes(alike));
   return [...withRarestFirst(others, countOfRuns), ...doubtful];
@@ -338,7 +338,7 @@ export function sitesOfLosses(
 
   const index = new RequestIndex(requests, effects);
   const attempts = effects.calls.filter(({ result }) => result !== "lookup");
-  const callsById = groupBy(
+  const callsById = Map.groupBy(
     attempts.flatMap((call) => call.ids.map((id) => ({ id, call }))),
     ({ id }) => String(id),
   );

@@ -1,6 +1,5 @@
 // Turns what a run has recorded about an id into the steps of its way (way.ts). All text that comes from the system
 // under test loses its secrets here, before anything shortens it.
-import { groupBy } from "../../../checker/index.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import { redacted } from "../../../history/index.js";
 import type { Operation, RequestBreakage } from "../../../history/index.js";
@@ -148,7 +147,7 @@ function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly 
   const ofService = sequences.find(({ listing }) => listing === null)?.occurrences ?? [];
   const effects = ofService.flatMap((occurrence) => (occurrence.id === id ? (occurrence.call ?? []) : []));
   // Each route has its own effects, so an authorisation and a charge are both first ones.
-  const byRoute = [...groupBy(effects, ({ route }) => route).values()];
+  const byRoute = [...Map.groupBy(effects, ({ route }) => route).values()];
   const effectByCall = new Map(byRoute.flatMap((alike) => alike.map((call, index) => [call, index + 1] as const)));
 
   const ofId = calls.filter(({ ids }) => ids.includes(Number(id)));
@@ -274,7 +273,7 @@ export function logSteps(entries: readonly LogEntry[], { id, submits }: Submissi
     ({ type, text }) => type === "line" && text.includes(id) && text.split(/[^\dA-Za-z]/).includes(id),
   );
 
-  return [...groupBy(lines, ({ kind, node }) => `${kind} ${node}`).values()].flatMap(
+  return [...Map.groupBy(lines, ({ kind, node }) => `${kind} ${node}`).values()].flatMap(
     ([first, ...repeats]): Step | [] => {
       if (first === undefined) return [];
       return {

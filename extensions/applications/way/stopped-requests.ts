@@ -7,7 +7,6 @@
 //   faults                    x killed while it holds a lock          x killed with a job        ✗ the job is lost
 //
 // Requests count by their kind, whoever sends them, because another replica may take such a duty over.
-import { groupBy } from "../../../checker/index.js";
 import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { faultsDuring, type FaultSpan } from "../../../reports/viewer/src/faults.js";
@@ -102,9 +101,9 @@ function isOfNewConnections(
 function stoppedKindsOf(sent: readonly Sent[], endNs: TimeNs, history: History): readonly StoppedKind[] {
   const countLoadUntil = loadCounterOf(history);
   const inOrder = sent.toSorted((one, other) => one.time - other.time);
-  const byConnection = groupBy(inOrder, ({ connection }) => connection);
+  const byConnection = Map.groupBy(inOrder, ({ connection }) => connection);
 
-  return [...groupBy(inOrder, ({ kind }) => kind).values()].flatMap((series) => {
+  return [...Map.groupBy(inOrder, ({ kind }) => kind).values()].flatMap((series) => {
     const last = series.at(-1);
     if (last === undefined || series.length < regular.minCount) return [];
 
@@ -161,7 +160,7 @@ export function withStoppedRequests(
   ].filter(({ lastNs }) => lastNs < (scene.violation.timeNs ?? Infinity));
 
   const inOrder = stopped.toSorted((one, other) => one.lastNs - other.lastNs);
-  const groups = [...groupBy(inOrder, (kind) => faultBefore(kind, scene))]
+  const groups = [...Map.groupBy(inOrder, (kind) => faultBefore(kind, scene))]
     .map(([fault, kinds]) => ({ fault, kinds: kinds.filter(({ lastNs }) => fault !== undefined || lastNs > warmUpNs) }))
     .filter(({ kinds }) => kinds.length > 0)
     .slice(0, limits.faults);

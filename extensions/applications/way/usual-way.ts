@@ -5,7 +5,6 @@
 //   usual way    INSERT   LPUSH   BRPOP   SELECT                  POST /mails
 //
 // sites.ts compares each lost id with that way.
-import { groupBy } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import type { Submission, TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
@@ -103,7 +102,7 @@ export function visitsOf(
  */
 export function broadcastKindsOf(ways: readonly (readonly Visit[])[]): ReadonlySet<string> {
   const ofEachWay = ways.flatMap((way) => {
-    const pushedByKind = groupBy(
+    const pushedByKind = Map.groupBy(
       way.filter(({ isPushed }) => isPushed),
       ({ kind }) => kind,
     );
@@ -112,7 +111,7 @@ export function broadcastKindsOf(ways: readonly (readonly Visit[])[]): ReadonlyS
     return [...pushedByKind].flatMap(([kind, alike]) => (hasSeveralReceivers(alike) ? kind : []));
   });
 
-  const frequent = [...groupBy(ofEachWay, (kind) => kind)].filter(([, alike]) => alike.length > ways.length / 2);
+  const frequent = [...Map.groupBy(ofEachWay, (kind) => kind)].filter(([, alike]) => alike.length > ways.length / 2);
   return new Set(frequent.map(([kind]) => kind));
 }
 
@@ -129,7 +128,7 @@ const keyOf = ({ kind, outcome }: Pick<Visit, "kind" | "outcome">): string => `$
  * goes unrecognised until Minos has learned what that key stands for (../requests/keys.ts), which can take long behind a backlog.
  */
 function recognisedSharesOf(requests: readonly TracedRequest[]): ReadonlyMap<string, number> {
-  const byStep = groupBy(requests, (request) => keyOf({ kind: request.kind, outcome: outcomeOf(request) }));
+  const byStep = Map.groupBy(requests, (request) => keyOf({ kind: request.kind, outcome: outcomeOf(request) }));
   const shares = new Map<string, number>();
 
   for (const [key, alike] of byStep) {
@@ -149,12 +148,12 @@ export function usualStepsOf(
 ): readonly UsualStep[] {
   const recognisedShares = recognisedSharesOf(requests);
   const firstVisits = ways.flatMap((way) =>
-    [...groupBy(way, keyOf).values()].flatMap(([visit], position) =>
+    [...Map.groupBy(way, keyOf).values()].flatMap(([visit], position) =>
       visit === undefined ? [] : { ...visit, position },
     ),
   );
 
-  const steps = [...groupBy(firstVisits, keyOf)].flatMap(([key, alike]) => {
+  const steps = [...Map.groupBy(firstVisits, keyOf)].flatMap(([key, alike]) => {
     const [first] = alike;
     const expectedCount = ways.length * (recognisedShares.get(key) ?? 1);
     if (first === undefined || alike.length < minShareOfUsualStep * expectedCount) return [];

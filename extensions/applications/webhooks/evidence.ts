@@ -4,7 +4,7 @@
 //
 //   acknowledged   due ── ✕ ── ✓ ──────────────────────────────┤ the wait ends
 //   refused        due ── ✕ ─ ✕ ── ✕ ─── ✕ ─── ✕ ─── ✕ ─── ✕ ──┤ a whole bound has passed
-import { groupBy, seconds, unknownReason, type UnknownReason } from "../../../checker/index.js";
+import { seconds, unknownReason, type UnknownReason } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { DeclaredEvent, HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { EffectsAwaited } from "../effects/events.js";
@@ -32,11 +32,11 @@ export const isAcknowledgement = ({ error }: Pick<WebhookDelivery, "error">): bo
 
 export function webhooksIn(others: readonly HistoryEvent[]): Webhooks {
   const deliveries = webhookDelivered.in(others).map(({ time, detail }) => ({ ...detail, endedNs: time }));
-  const byEvent = groupBy(deliveries, ({ event }) => event);
+  const byEvent = Map.groupBy(deliveries, ({ event }) => event);
   const webhooks = webhookDue
     .in(others)
     .map(({ time, detail }) => ({ ...detail, dueNs: time, deliveries: byEvent.get(detail.event) ?? [] }));
-  return groupBy(webhooks, ({ id }) => String(id));
+  return Map.groupBy(webhooks, ({ id }) => String(id));
 }
 
 export const allOf = (webhooks: Webhooks): readonly Webhook[] => [...webhooks.values()].flat();

@@ -3,7 +3,6 @@
 import { toArray, filter, type HistoryEvent, type Operation, type ReadonlyList } from "../../../history/index.js";
 import {
   endOf,
-  groupBy,
   isCalledIn,
   keysIn,
   lastWriteNs,
@@ -67,7 +66,7 @@ export function timeIntoFinalReadsNs({ events }: Pick<ProgramRun, "events">, ope
 
 /** The first operation of each node. */
 export const firstOfEachNode = (operations: readonly Operation[]): readonly Operation[] =>
-  [...groupBy(operations, nodeOf).values()].flatMap((ofNode) => ofNode.slice(0, 1));
+  [...Map.groupBy(operations, nodeOf).values()].flatMap((ofNode) => ofNode.slice(0, 1));
 
 /** The answered reads at the end of a run, and an unknown reason if some node has none. */
 export function finalReadsOf(run: ProgramRun) {

@@ -4,7 +4,6 @@
 import { findLast, filter, type JsonValue, type Operation } from "../../../history/index.js";
 import {
   canonical,
-  getOrCreate,
   arrayOrEmpty,
   resultOf,
   seconds,
@@ -121,7 +120,7 @@ function elementsOf(adds: Iterable<Operation>): ReadonlyMap<string | number, Ele
     // If all earlier additions of the element failed, start over, so that this addition becomes its `add`.
     if (elements.get(identity)?.times === 0) elements.delete(identity);
 
-    const element = getOrCreate(elements, identity, () => ({ add, times: 0, proof: null, lackedNs: -Infinity }));
+    const element = elements.getOrInsertComputed(identity, () => ({ add, times: 0, proof: null, lackedNs: -Infinity }));
     element.times += Number(add.outcome !== "fail");
     if (add.outcome === "ok") element.proof ??= add;
   }

@@ -7,7 +7,6 @@ import { findLast, toArray, noReply, transactionFunction } from "../../../histor
 import type { Operation } from "../../../history/index.js";
 import {
   unknownReason,
-  groupBy,
   arrayOrEmpty,
   resultOf,
   withCommonestError,
@@ -127,7 +126,7 @@ const isUnanswered = ({ error }: Operation): boolean => error === noReply;
  */
 export function checkReplies(run: RunWithModel, requiredShare: number): CheckerResult {
   const operations = toArray(run.operations);
-  const byFunction = groupBy(operations, ({ function: name }) => name);
+  const byFunction = Map.groupBy(operations, ({ function: name }) => name);
   const mistakes = mistakesOf(run);
   const findings: Findings = { violations: [], unknownReasons: [], warnings: [] };
 

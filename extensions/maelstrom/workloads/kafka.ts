@@ -1,7 +1,7 @@
 // Maelstrom's workload `kafka`: logs with offsets. A writer sends a message to a log. A consumer polls a few logs from
 // where it stands, and commits the highest offsets that it got. Some consumers first ask for the committed offsets, as
 // a new one would. The checker is that of the general workload `log`.
-import { anyAnswer, getOrCreate, type Effect } from "../../../checker/index.js";
+import { anyAnswer, type Effect } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue, Operation } from "../../../history/index.js";
@@ -83,7 +83,7 @@ class Logs {
 
   /** Creates the task of a consumer: perhaps `list-committed`, then a poll, and a commit if the poll got messages. */
   #consume(random: Random, thread: number): Task {
-    const next = getOrCreate(this.#next, thread, (): Offsets => ({}));
+    const next = this.#next.getOrInsertComputed(thread, (): Offsets => ({}));
     const count = random.chance(unassignedShare) ? 0 : random.integer(1, 3);
     const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, count);
     // A committed offset may be ahead of what this thread's node has. So a poll begins at the offset in `from`, or at

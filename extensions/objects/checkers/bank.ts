@@ -13,7 +13,6 @@ import {
   describeWith,
   endNs,
   fieldOf,
-  getOrCreate,
   keysIn,
   listsOf,
   numberIn,
@@ -61,7 +60,7 @@ function typicalRead(reads: ReadonlyList<Operation>, transferNs: number): Operat
 
   const totals = new Map<number, { readonly first: Operation; count: number }>();
   for (const read of early.length > 0 ? early : reads)
-    getOrCreate(totals, totalOf(read.output), () => ({ first: read, count: 0 })).count += 1;
+    totals.getOrInsertComputed(totalOf(read.output), () => ({ first: read, count: 0 })).count += 1;
   return [...totals.values()].sort((one, other) => other.count - one.count)[0]?.first;
 }
 

@@ -24,7 +24,6 @@ import {
   clientOf,
   describeWith,
   endNs,
-  groupBy,
   keysIn,
   listsOf,
   maxShown,
@@ -68,7 +67,7 @@ function afterGreaterToken(uses: readonly TokenUse[], canBeGreater: (greater: To
   const pairs: (readonly [greater: TokenUse, smaller: TokenUse])[] = [];
   const byFallingToken = uses.toSorted((one, other) => other.token - one.token);
   let earliestGreater: TokenUse | null = null;
-  for (const usesOfToken of groupBy(byFallingToken, ({ token }) => token).values()) {
+  for (const usesOfToken of Map.groupBy(byFallingToken, ({ token }) => token).values()) {
     for (const use of usesOfToken)
       if (earliestGreater !== null && endNs(earliestGreater.operation) < use.untilNs)
         pairs.push([earliestGreater, use]);
@@ -144,7 +143,7 @@ function endedEarly(operations: ReadonlyList<Operation>, renewals: readonly Toke
     .filter(({ output }) => output !== null && output !== true)
     .sort((one, other) => endNs(one) - endNs(other));
 
-  return [...groupBy(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
+  return [...Map.groupBy(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
     const end = grantsAndRefusals.find((change) => endsLease(token, change));
     const renewal = end === undefined ? undefined : ofToken.findLast(({ untilNs }) => endNs(end) < untilNs)?.operation;
     if (end === undefined || renewal === undefined) return [];
@@ -189,7 +188,7 @@ interface NodesClock {
 /** Works out how long each lease certainly lasted. */
 function leasesOf(operations: ReadonlyList<Operation>, { rate, steadyUntilNs }: NodesClock): Leases {
   const released = selectOperations(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
-  const releases = groupBy(released, ({ input }) => input);
+  const releases = Map.groupBy(released, ({ input }) => input);
   // When the release of a lease began. A release that was over before the lease was requested belongs to an earlier
   // holder of the same token.
   const releasedNs = ({ token, operation }: Omit<TokenUse, "untilNs">): number =>

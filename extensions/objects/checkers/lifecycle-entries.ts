@@ -1,7 +1,7 @@
 // Sorts the operations on one bucket (lifecycle.ts) by the entries that they concern.
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type Operation } from "../../../history/index.js";
-import { arrayOrEmpty, endNs, getOrCreate, numberIn } from "../../../checker/index.js";
+import { arrayOrEmpty, endNs, numberIn } from "../../../checker/index.js";
 import { isExpiring } from "./lifecycle-excuses.js";
 
 /** A remove, a clear or a drop that may have happened. */
@@ -33,7 +33,8 @@ export const isPut = (operation: Operation): boolean => operation.function === "
 /** Takes the writes that may have happened, and the listings that are judged. The final reads begin at `finalNs`. */
 export function bucketOf(writes: readonly Operation[], listings: readonly Operation[], finalNs: number): Bucket {
   const entries = new Map<number, Entry>();
-  const entryOf = (id: number): Entry => getOrCreate(entries, id, () => ({ id, puts: [], removes: [], shownBy: [] }));
+  const entryOf = (id: number): Entry =>
+    entries.getOrInsertComputed(id, () => ({ id, puts: [], removes: [], shownBy: [] }));
   const acknowledgedPuts = writes.filter((write) => isPut(write) && write.outcome === "ok");
 
   const deletionOf = (operation: Operation): Deletion => {

@@ -5,7 +5,6 @@ import {
   answers,
   canonical,
   describeWith,
-  getOrCreate,
   isNotNull,
   keysIn,
   listsOf,
@@ -38,7 +37,7 @@ function check(run: Recorded): CheckerResult {
     for (let index = 0; index < ofKey.length; index++) {
       const operation = itemAt(ofKey, index);
       const id = typeof operation.output === "string" ? operation.output : canonical(operation.output);
-      const firstIndex = getOrCreate(firstIndexOf, id, () => index);
+      const firstIndex = firstIndexOf.getOrInsert(id, index);
       if (firstIndex === index) continue;
       repeats += 1;
       if (repeats > maxShown) continue;

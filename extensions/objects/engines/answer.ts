@@ -1,7 +1,7 @@
 // What the direct checks of sets, counters and queues share: their view of an operation, and
 // helpers that build findings. A "position" is an index into the key's list of operations.
 import { itemAt, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { groupBy, type Claim, type DirectAnswer, type Found } from "../../../checker/index.js";
+import type { Claim, DirectAnswer, Found } from "../../../checker/index.js";
 
 /** An operation that may have happened, with its position and its interval. */
 export interface OperationInterval {
@@ -69,7 +69,7 @@ export function findingWithoutReason(involved: readonly (OperationInterval | nul
 export function violationFrom(findings: readonly Found[]): DirectAnswer | null {
   const endOf = ({ operations }: Found): number => operations.at(-1)?.returnNs ?? Infinity;
   const sorted = findings.toSorted((one, other) => compareTimes(endOf(one), endOf(other)));
-  const found = [...groupBy(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
+  const found = [...Map.groupBy(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
 
   // The kind "order" comes from `findingWithoutReason`. Such a finding is reported only if no other explains more.
   const explained = found.filter(({ kind }) => kind !== "order");

@@ -7,7 +7,6 @@
 // exchanged for these. With different amounts the choice can be wrong, so at a dead end the search takes back some of
 // its last choices, for a limited amount of work.
 import { pickWhere, itemAt, lazyList, filter, type ReadonlyList } from "../../../history/index.js";
-import { addTo, groupBy } from "../../../checker/index.js";
 import { byCall, byEnd, type OperationInterval } from "./answer.js";
 import { showsTotal } from "./counter-bounds.js";
 
@@ -138,7 +137,7 @@ class DeadEnds {
     // The search will hardly return to dead ends that lie so far behind, so they are dropped to save memory.
     if (point.nextAnswer > this.#lastAnswer + maxTakenBack) this.#used.clear();
     this.#lastAnswer = Math.max(this.#lastAnswer, point.nextAnswer);
-    addTo(this.#used, this.#keyOf(point), point.used);
+    this.#used.getOrInsert(this.#keyOf(point), []).push(point.used);
   }
 
   has(point: Point): boolean {
@@ -165,7 +164,7 @@ class Moves {
     this.#answers = pickWhere(steps, ({ operation }) => showsTotal(operation));
     this.#adds = pickWhere(steps, ({ operation, endNs }) => endNs < Infinity && !showsTotal(operation));
     const unknown = filter(steps, (step) => step.endNs === Infinity && amountOf(step) !== 0);
-    this.#unknown = [...groupBy(unknown, amountOf)]
+    this.#unknown = [...Map.groupBy(unknown, amountOf)]
       .slice(0, maxAmounts)
       .sort(([one], [other]) => Math.abs(other) - Math.abs(one));
   }

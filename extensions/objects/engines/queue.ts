@@ -17,7 +17,7 @@
 import { countWhile } from "../../../common/index.js";
 import { drainPlaceOf, pickWhere, toArray } from "../../../history/index.js";
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import { groupBy, type Claim, type DirectAnswer, type Found } from "../../../checker/index.js";
+import type { Claim, DirectAnswer, Found } from "../../../checker/index.js";
 import { byCall, byEnd, compareTimes, violationFrom, LazyInterval, findingWithoutReason } from "./answer.js";
 import type { OperationInterval } from "./answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js";
@@ -144,7 +144,7 @@ function judgeStays(
 
   // Only the dequeues of a drain have an input.
   const drained = all.filter(({ take }) => take !== null && take.endNs < Infinity && take.operation.input !== null);
-  const drains = [...groupBy(drained, (stay) => drainPlaceOfStay(stay)?.drain).values()].map((ofDrain) =>
+  const drains = [...Map.groupBy(drained, (stay) => drainPlaceOfStay(stay)?.drain).values()].map((ofDrain) =>
     turnsOf(ofDrain, isOrdered),
   );
   for (const stay of stays) narrow(stay);
@@ -192,7 +192,7 @@ function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
     else stay.turn = isOrdered ? (drainPlaceOfStay(stay)?.place ?? 0) : 0;
   }
   const sorted = stays.toSorted((one, other) => compareTimes(one.turn ?? 0, other.turn ?? 0));
-  return [...groupBy(sorted, ({ turn }) => turn).values()];
+  return [...Map.groupBy(sorted, ({ turn }) => turn).values()];
 }
 
 /** Finds two values that a drain returned in the opposite order of their enqueues. */

@@ -1,5 +1,4 @@
 // Sets, counters, ids, leases and banks in memory, with one deliberate mistake or none.
-import { getOrCreate } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 
@@ -23,7 +22,7 @@ export function nativeStore(mistake?: Mistake): (request: ClientRequest, nowMs: 
   let chances = 0;
   const sometimes = (one: Mistake): boolean => one === mistake && ++chances % 20 === 0;
   return ({ function: name, key, input }, nowMs) => {
-    const own = getOrCreate(objects, key, fresh);
+    const own = objects.getOrInsertComputed(key, fresh);
     const { token, ttl_ms: ttlMs, from, to, amount, accounts, opening } = Object(input) as Input;
     const balanceOf = (account: number): number => own.balances[account] ?? opening;
     const functions: Record<string, () => JsonValue | undefined> = {

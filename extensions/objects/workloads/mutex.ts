@@ -8,14 +8,7 @@
 // An owner may never release its lock, for instance because the answer to its cas was lost. So clients break a lock
 // that is held too long. If the owner was only slow, the newer token in the counter stops its write.
 import { checkCounter } from "../checkers/counter.js";
-import {
-  describeAnswers,
-  groupBy,
-  listsOf,
-  violationAt,
-  type Recorded,
-  type Violation,
-} from "../../../checker/index.js";
+import { describeAnswers, listsOf, violationAt, type Recorded, type Violation } from "../../../checker/index.js";
 import { countWhile } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { counterHistory } from "./counter.js";
@@ -144,7 +137,7 @@ function checkLock(steps: readonly LockStep[]): readonly Violation[] {
 function check(run: Recorded) {
   const { operations } = listsOf(run);
   const steps = transitionsOf(operations, parseLock);
-  const locks = groupBy(steps, ({ object }) => JSON.stringify(object));
+  const locks = Map.groupBy(steps, ({ object }) => JSON.stringify(object));
   // Three more things are checked: the tokens of a lock only rise, the tokens in a guarded counter only rise, and the
   // guarded counter loses no increment.
   const lockTokens = transitionsOf(operations, (text) => parseLock(text)?.token ?? null);

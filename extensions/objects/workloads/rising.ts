@@ -1,7 +1,7 @@
 // Checks numbers that only rise, such as ids, tokens and versions. An operation must not see a lower number than one
 // that an answer had shown before the operation was called. The check takes one pass in time order, and needs no
 // search.
-import { describeAnswers, groupBy, violationAt, type Violation, type ViolationClass } from "../../../checker/index.js";
+import { describeAnswers, violationAt, type Violation, type ViolationClass } from "../../../checker/index.js";
 import type { Transition } from "./objects.js";
 
 /** An operation that saw or raised the number of an object. Observations of different objects are not compared. */
@@ -39,7 +39,7 @@ export function checkRising(
   observations: readonly Observation[],
 ): RisingResult {
   const done = observations.filter(({ effect }) => effect === "done");
-  const byObject = groupBy(done, ({ object }) => JSON.stringify(object));
+  const byObject = Map.groupBy(done, ({ object }) => JSON.stringify(object));
 
   const violations: Violation[] = [];
   let compared = 0;

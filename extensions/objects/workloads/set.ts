@@ -3,7 +3,7 @@
 // stale read, and a cas that two nodes granted each show as a missing element.
 import { checkMonotonic } from "../checkers/monotonic.js";
 import { judgeSet } from "../checkers/set.js";
-import { countsOf, groupBy, listsOf, type Recorded } from "../../../checker/index.js";
+import { countsOf, listsOf, type Recorded } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
@@ -34,7 +34,7 @@ export function setHistory(operations: Iterable<Operation>): readonly Operation[
   const attempts = transitions
     .map((transition) => ({ ...transition, added: addedBy(transition.from, transition.to) }))
     .filter(({ added }) => added !== null);
-  const attemptsByElement = groupBy(attempts, ({ object, added }) => JSON.stringify([object, added]));
+  const attemptsByElement = Map.groupBy(attempts, ({ object, added }) => JSON.stringify([object, added]));
   const adds = [...attemptsByElement.values()].map((ofElement) =>
     derivedOf(ofElement, { function: "add", input: ofElement[0]?.added ?? null, output: null }),
   );

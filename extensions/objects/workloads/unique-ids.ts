@@ -1,7 +1,7 @@
 // The workload `unique-ids`, for a store that has only get, put and cas. Each key holds the last id of a sequence
 // (objects.ts). A client that increments it by cas owns the new id. Nearly every operation is a contended cas, and an
 // id that is granted twice is an obvious violation.
-import { describeAnswers, getOrCreate, listsOf, violationAt } from "../../../checker/index.js";
+import { describeAnswers, listsOf, violationAt } from "../../../checker/index.js";
 import type { Recorded, Violation } from "../../../checker/index.js";
 import { judgeDerived } from "./derived.js";
 import {
@@ -45,7 +45,7 @@ function grantedTwice(granted: readonly Id[]): { readonly violations: readonly V
   const owners = new Map<string, Id>();
   const violations: Violation[] = [];
   for (const id of granted) {
-    const first = getOrCreate(owners, identityOf(id), () => id);
+    const first = owners.getOrInsert(identityOf(id), id);
     if (first === id || violations.length >= maxViolations) continue;
 
     const message = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;

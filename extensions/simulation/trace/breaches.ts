@@ -10,7 +10,6 @@
 // - The log of a new leader holds every write that was acknowledged to a client.
 //
 // Each breach comes with sentences for the steps that led to it. `cluster/trace.ts` defines the events.
-import { addTo } from "../../../checker/index.js";
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
 import { BreachList } from "./breach-list.js";
@@ -138,7 +137,7 @@ class BreachSearch {
    * pending fsync.
    */
   #deferUntilWritten(node: string, action: () => void): void {
-    addTo(this.#deferredChecks, node, action);
+    this.#deferredChecks.getOrInsert(node, []).push(action);
   }
 
   /**

@@ -1,7 +1,6 @@
 // The simulation checks invariants of consensus while it runs (`extensions/simulation/cluster/invariants.ts`), and writes a
 // `violation` event into the trace when one fails. This file turns each such event into a breach: a broken rule with
 // the sentences, or steps, that explain it (`steps.ts`). It adds a step for the message or the election that led to it.
-import { getOrCreate } from "../../../checker/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { electionStep, step, type Breach, type TraceEventOf, type TraceStep } from "./steps.js";
 
@@ -28,7 +27,7 @@ export class InvariantBreaches {
   /** Processes the next event of the trace. */
   take(event: TraceEvent): void {
     if (event.node === null) return;
-    const activity = getOrCreate(this.#activity, event.node, (): NodeActivity => ({}));
+    const activity = this.#activity.getOrInsertComputed(event.node, (): NodeActivity => ({}));
     if (event.what === "send") this.#attachMessage(event);
     else if (event.what === "violation") this.#report(event, activity);
     else if (event.what === "receive" && event.message.topic === "agreement") activity.lastReceived = event;

@@ -2,7 +2,7 @@
 // that was written for Jepsen's Maelstrom. Minos knows nothing of that program's protocol, so it cannot check rules. It
 // tells only what any trace of messages shows: which nodes took part in an answer, which messages are rare (those of an
 // election, say), which came late, and what the nodes logged.
-import { addTo, quantile } from "../../../checker/index.js";
+import { quantile } from "../../../checker/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { byName, nearest } from "../../../reports/index.js";
 import { step, type TraceEventOf, type TraceStep } from "./steps.js";
@@ -56,7 +56,7 @@ export function withHeartbeats(events: readonly TraceEvent[]): readonly TraceEve
   for (const event of events) {
     if (event.what !== "send") continue;
     const key = `${event.node} ${event.to} ${event.fate} ${briefOf(event)}`;
-    addTo(idsByContent, key, event.id);
+    idsByContent.getOrInsert(key, []).push(event.id);
   }
 
   const repeatedIds = new Set(

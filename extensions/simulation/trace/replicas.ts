@@ -1,6 +1,5 @@
 // Replays a trace, the record of a run's messages, disk writes and states, and keeps a `Replica` for each node: its
 // state, its log as written, and its log as it is durable. Nothing is guessed: what the trace omits stays unnamed.
-import { getOrCreate } from "../../../checker/index.js";
 import type { TracedChange, TracedCommand, TracedState, TraceEvent } from "../../../cluster/index.js";
 
 /** An entry whose command the trace does not name, such as one in a snapshot. No later request can be in it. */
@@ -63,7 +62,7 @@ export class Replicas {
 
   /** The replica of a node. It is created, with an empty log, at the first call. */
   of(node: string): Replica {
-    return getOrCreate(this.#byName, node, () => ({ node, state: null, log: [], disk: [], pending: null }));
+    return this.#byName.getOrInsertComputed(node, () => ({ node, state: null, log: [], disk: [], pending: null }));
   }
 
   /**
@@ -100,9 +99,9 @@ export class Replicas {
     switch (event.what) {
       case "ask":
       case "asked":
-        getOrCreate(this.#firstAskedNs, requestNameOf(event.command), () => event.time_ns);
+        this.#firstAskedNs.getOrInsertComputed(requestNameOf(event.command), () => event.time_ns);
         if (event.command.id !== null)
-          getOrCreate(this.#requests, event.command.id, () => new Map()).set(nameOf(event), event.command);
+          this.#requests.getOrInsertComputed(event.command.id, () => new Map()).set(nameOf(event), event.command);
         return;
       case "start":
         replica.state = null;

@@ -1,6 +1,5 @@
 // Explains why a group of replicas stayed unavailable after all faults had ended: what each node waited for, and which
 // messages it repeated without success. The result is a list of steps, the numbered sentences of `causal-trace.ts`.
-import { groupBy } from "../../../checker/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
 import type { Membership } from "./quorums.js";
@@ -97,7 +96,7 @@ function waitingStep(events: readonly TraceEvent[], { event, sinceNs }: FinalSta
     .filter((candidate) => candidate.what === "send")
     .filter((send) => send.node === node && send.message.topic === "agreement")
     .filter((send) => send.time_ns >= Math.max(quietSinceNs, sinceNs));
-  const byReceiverAndKind = groupBy(sent, ({ to, message }) => `${to} ${message.kind}`);
+  const byReceiverAndKind = Map.groupBy(sent, ({ to, message }) => `${to} ${message.kind}`);
   // `repeated` holds the sends of the message that the node repeated most often, if it did so often enough.
   const [repeated] = [...byReceiverAndKind.values()]
     .filter((sends) => sends.length >= minRepeats)

@@ -9,7 +9,6 @@
 // Each stage reports to anomalies.ts, which writes the violations.
 import {
   endOf,
-  getOrCreate,
   nodeOf,
   resultOf,
   listsOf,
@@ -112,7 +111,7 @@ export const offsetLog = withModel(name, {
   check: checkOffsetLog,
   checkPrefix(run) {
     const { operations } = listsOf(run);
-    const logs = getOrCreate(growing, operations, () => new Logs(operations, isolationOf(run.consistency)));
+    const logs = growing.getOrInsertComputed(operations, () => new Logs(operations, isolationOf(run.consistency)));
     return resultOf(name, logs.catchUp().violations);
   },
 });
@@ -130,7 +129,7 @@ function commitsByKey(logs: Logs): ReadonlyMap<string, readonly Commit[]> {
     if (functionName !== "commit" || outcome === "fail") continue;
 
     for (const [key, offset] of entriesOf(input)) {
-      const commits = getOrCreate(byKey, key, () => []);
+      const commits = byKey.getOrInsert(key, []);
       commits.push({ callNs, highest: Math.max(Number(offset), commits.at(-1)?.highest ?? -Infinity) });
     }
   }

@@ -3,7 +3,6 @@
 // counts as lost only if a poll that should begin with it is still empty after a long time.
 import {
   unknownReason,
-  groupBy,
   listsOf,
   show,
   startOfPhase,
@@ -75,7 +74,7 @@ function finalPhaseOf(logs: Logs, run: Recorded): FinalPhase {
       ranges.push({ log: logs.logOf(key), poll: { ...poll, output: null }, from, last: pairs.at(-1)?.[0] });
     }
   }
-  return { logs, operations, beganNs, firstIndex, ranges: groupBy(ranges, ({ log }) => log) };
+  return { logs, operations, beganNs, firstIndex, ranges: Map.groupBy(ranges, ({ log }) => log) };
 }
 
 /** Applies the rule of Jepsen and Maelstrom: some poll must show each acknowledged message. */

@@ -12,7 +12,7 @@
 //
 // A read of the committed offset may be stale, because a replaced coordinator can still answer. So a high answer proves
 // something at once, but a low one only if it lasts.
-import { addTo, listsOf, show, startOfPhase, unknownReason } from "../../../checker/index.js";
+import { listsOf, show, startOfPhase, unknownReason } from "../../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../../checker/index.js";
 import { toArray, transactInputOf, type Operation } from "../../../history/index.js";
 import type { Progress } from "./anomalies.js";
@@ -97,7 +97,7 @@ function addTransaction(logs: Logs, group: Group, transaction: Operation): void 
 function offsetReadsOf(logs: Logs): ReadonlyMap<Log, readonly Operation[]> {
   const reads = new Map<Log, Operation[]>();
   for (const read of toArray(logs.ofKind("committed-offset")))
-    if (read.outcome === "ok") addTo(reads, logs.logOf(read.key), read);
+    if (read.outcome === "ok") reads.getOrInsert(logs.logOf(read.key), []).push(read);
   return reads;
 }
 

@@ -3,7 +3,7 @@
 //
 // No later event can undo such a contradiction, so the same code judges a history that is still growing. Each call of
 // `catchUp` takes only the answers that are new.
-import { addTo, ByValue, arrayOrEmpty, show, type Violation } from "../../../checker/index.js";
+import { ByValue, arrayOrEmpty, show, type Violation } from "../../../checker/index.js";
 import { guardLimits, itemAt, lazyList, transactFunction, type LogBatch } from "../../../history/index.js";
 import { sessionOf, transactInputOf } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
@@ -195,8 +195,8 @@ export class Logs {
     const sent = sendsOf(operation);
     if (name === "poll") this.hasMultiLogPolls ||= !readsOneLog(operation);
     else if (isLogTransaction(operation)) this.#classifyTransaction(operation, position, sent.length > 0);
-    else if (name === committedOffsetFunction) addTo(this.#indicesByKind, "committed-offset", position);
-    else if (name !== "send") addTo(this.#indicesByKind, "commit", position);
+    else if (name === committedOffsetFunction) this.#indicesByKind.getOrInsert("committed-offset", []).push(position);
+    else if (name !== "send") this.#indicesByKind.getOrInsert("commit", []).push(position);
 
     const isWeakerThanJudged =
       this.isolation === "read-committed" && isolationIn(operation.input) === "read-uncommitted";
@@ -219,19 +219,20 @@ export class Logs {
     this.hasConsumerGroup ||= isMember;
 
     if (transaction.function === transactFunction) {
-      addTo(this.#indicesByKind, "transact", index);
+      this.#indicesByKind.getOrInsert("transact", []).push(index);
       const isNew = this.outputs.expect(transaction);
       if (!isNew) this.problem = `each transact must have an id of its own, but operation ${index} repeats one`;
     }
     if (hasSends) {
       this.lastSendNs = Math.max(this.lastSendNs, transaction.returnNs ?? transaction.callNs);
-      addTo(this.#indicesByKind, "sending", index);
-      if (transaction.outcome !== "ok") addTo(this.#indicesByKind, "undecided", index);
+      this.#indicesByKind.getOrInsert("sending", []).push(index);
+      if (transaction.outcome !== "ok") this.#indicesByKind.getOrInsert("undecided", []).push(index);
     }
-    if (batches.length > 0) addTo(this.#indicesByKind, "polling", index);
-    if (batches.some(({ position }) => position !== undefined)) addTo(this.#indicesByKind, "moving", index);
-    if (finalKeys !== undefined) addTo(this.#indicesByKind, "final", index);
-    if (isPartial === true) addTo(this.#indicesByKind, "partial", index);
+    if (batches.length > 0) this.#indicesByKind.getOrInsert("polling", []).push(index);
+    if (batches.some(({ position }) => position !== undefined))
+      this.#indicesByKind.getOrInsert("moving", []).push(index);
+    if (finalKeys !== undefined) this.#indicesByKind.getOrInsert("final", []).push(index);
+    if (isPartial === true) this.#indicesByKind.getOrInsert("partial", []).push(index);
   }
 
   /**

@@ -8,16 +8,7 @@
 //   These polls reached the end of the log, and waited there for long enough.
 //
 // In a *torn transaction*, one message is lost in one of the first two ways, and a poll shows another one.
-import {
-  endOf,
-  groupBy,
-  nodeOf,
-  listsOf,
-  show,
-  startOfPhase,
-  unhealedFault,
-  unknownReason,
-} from "../../../checker/index.js";
+import { endOf, nodeOf, listsOf, show, startOfPhase, unhealedFault, unknownReason } from "../../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../../checker/index.js";
 import { countWhile, plural } from "../../../common/index.js";
 import { itemAt, toArray, lazyList, type JsonValue, type Operation } from "../../../history/index.js";
@@ -208,10 +199,10 @@ function endOfTest(logs: Logs, run: Recorded): EndOfTest {
   const polls = logs.ofKind("polling");
   const firstLate = countWhile(polls.length, (index) => itemAt(polls, index).callNs <= quietNs);
   const lateEnds = lazyList(polls.length - firstLate, (index) => endsOfBatches(itemAt(polls, firstLate + index)));
-  const latePolls = groupBy(toArray(lateEnds).flat(), ({ key }) => logs.logOf(key));
+  const latePolls = Map.groupBy(toArray(lateEnds).flat(), ({ key }) => logs.logOf(key));
 
   const undecided = toArray(logs.ofKind("undecided")).flatMap((transaction) => undecidedSendsOf(logs, transaction));
-  const undecidedSends = groupBy(undecided, ({ key }) => logs.logOf(key));
+  const undecidedSends = Map.groupBy(undecided, ({ key }) => logs.logOf(key));
 
   return { logs, consumers, quietNs, hasFaults: fault !== undefined, unhealed, latePolls, undecidedSends };
 }

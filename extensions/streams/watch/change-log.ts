@@ -7,7 +7,6 @@
 //
 // The log takes calls and answers in the order of the history. No later answer can undo an anomaly that it finds, so it
 // also judges a history that is still growing. change-records.ts has the data that it keeps.
-import { getOrCreate } from "../../../checker/index.js";
 import type { EntryBefore, Events, WatchEvent } from "./watching.js";
 import { countWhile } from "../../../common/index.js";
 import type { JsonValue, Operation } from "../../../history/index.js";
@@ -93,7 +92,7 @@ export class ChangeLog {
     const deletesByName = new Map<string, Write[]>();
     for (const write of [...this.uncertainWrites.values()].reverse()) {
       for (const [name, value] of write.changes) {
-        if (value === null && write.seen === null) getOrCreate(deletesByName, name, () => []).push(write);
+        if (value === null && write.seen === null) deletesByName.getOrInsert(name, []).push(write);
       }
     }
 

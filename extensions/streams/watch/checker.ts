@@ -8,7 +8,6 @@
 // Source of the promises: https://etcd.io/docs/v3.5/learning/api_guarantees/#watch-apis
 import {
   ByValue,
-  getOrCreate,
   listsOf,
   show,
   startOfPhase,
@@ -222,7 +221,7 @@ export const orderedWatches = withModel("watch", {
   check,
   checkPrefix(run) {
     const { operations } = listsOf(run);
-    const reader = getOrCreate(growing, operations, () => new HistoryReader(operations));
+    const reader = growing.getOrInsertComputed(operations, () => new HistoryReader(operations));
     return reader.catchUp().failure ?? { valid: true };
   },
 });

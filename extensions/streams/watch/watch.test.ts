@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { judgeDocument } from "../../../plan/index.js";
-import { growingRun, groupBy } from "../../../checker/index.js";
+import { growingRun } from "../../../checker/index.js";
 import { fieldOf, History } from "../../../history/index.js";
 import { readHistory } from "../../formats/read-history.js";
 import { formatEdn } from "../../formats/edn/write-edn.js";
@@ -77,7 +77,7 @@ test("a system that calls every revision compacted is not valid", () => {
 
 test("no entry gets more changes than a system with a short history keeps", () => {
   const writes = play(compact, { ratePerS: Infinity }).planned.filter((one) => one.function.endsWith("-entry"));
-  const ofEntries = [...groupBy(writes, ({ input }) => fieldOf(input, "name")).values()];
+  const ofEntries = [...Map.groupBy(writes, ({ input }) => fieldOf(input, "name")).values()];
   expect(Math.max(...ofEntries.map(({ length }) => length))).toBe(maxChangesOfEntry);
 });
 

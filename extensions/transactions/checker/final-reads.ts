@@ -15,7 +15,6 @@
 import { outcomeCodes, type TransactionHistory } from "../history/transaction-history.js";
 import {
   FinalReadRule,
-  getOrCreate,
   implies,
   reasonOfDoubt,
   resultOf,
@@ -166,7 +165,7 @@ class KeyEnds {
     const ofKey = `${areFinal ? "final" : "last"} read of ${show(this.history.keyAt(key))}`;
     // All reads of a list are prefixes of the longest, so the last value tells them apart, as it does for a register.
     const readsByValue = new Map<number, number>();
-    for (const { step } of reads) getOrCreate(readsByValue, lastValueOf(this.history, step), () => step);
+    for (const { step } of reads) readsByValue.getOrInsert(lastValueOf(this.history, step), step);
 
     for (const read of readsByValue.values()) {
       const missed = this.#writeMissedBy(read, writes);

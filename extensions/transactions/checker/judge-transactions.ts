@@ -12,7 +12,6 @@ import {
   BudgetExhausted,
   CertificateMismatch,
   defaultIsolation,
-  getOrCreate,
   implies,
   isGuarantee,
   isolationLevelNamed,
@@ -220,7 +219,7 @@ class Judgement {
       budget.poll();
       const facts = this.#factsFor(level);
       if (isGuarantee(level)) return decideGuarantee(facts, level, budget.part({}));
-      return getOrCreate(this.#engines, facts, () => engineOf(facts))(level, budget.part({}));
+      return this.#engines.getOrInsertComputed(facts, () => engineOf(facts))(level, budget.part({}));
     } catch (error) {
       if (!(error instanceof BudgetExhausted)) throw error;
       return { holds: "unknown", reason: `the check gave up (${error.message})` };

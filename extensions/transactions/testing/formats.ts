@@ -5,7 +5,6 @@ import type { Random } from "../../../common/index.js";
 import { readHistory } from "../../formats/read-history.js";
 import type { JsonValue } from "../../../history/index.js";
 import { readTransactions } from "../../formats/read-transactions.js";
-import { groupBy } from "../../../checker/common/values.js";
 import { microOperationOf, type Sample, type SampleAccess, type Transaction } from "./generate.js";
 import * as meanings from "./meanings.js";
 import type { Meaning, Row } from "./meanings.js";
@@ -100,7 +99,7 @@ const own = (read: (events: readonly Row[]) => object): Format => ({
   meanings: meanings.meaningsOfEvents,
 });
 
-const sessionsOf = ({ transactions }: Sample) => [...groupBy(transactions, ({ process }) => process).values()];
+const sessionsOf = ({ transactions }: Sample) => [...Map.groupBy(transactions, ({ process }) => process).values()];
 /** These formats have no indeterminate outcome, and some have no initial value to read. */
 const cells = ({ isWrite, key, values: [value = 0] }: SampleAccess) => ({ action: isWrite ? "w" : "r", key, value });
 const asText = (value: JsonValue): string => (typeof value === "string" ? value : JSON.stringify(value));

@@ -1,6 +1,5 @@
 // Topological sorting and short cycles, for the graphs that say which write must precede which. A cycle proves that no
 // order exists. The user has to read that cycle, so a short one is preferred.
-import { addTo } from "../../../checker/index.js";
 
 /** A directed edge. Nodes are integers of at least -1. */
 export interface Edge {
@@ -29,7 +28,7 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
 
   const edgesFrom = new Map<number, Link[]>();
   for (const [index, edge] of edges.entries())
-    if (forwards.isLeftOver(index) && backwards.isLeftOver(index)) addTo(edgesFrom, edge.from, edge);
+    if (forwards.isLeftOver(index) && backwards.isLeftOver(index)) edgesFrom.getOrInsert(edge.from, []).push(edge);
 
   let best = null as readonly Link[] | null;
   let tried = 0;

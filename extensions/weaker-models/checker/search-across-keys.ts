@@ -10,7 +10,7 @@
 //
 // A "row" is the position of an operation in operation-columns.ts.
 import { indicesBelow } from "../../../history/index.js";
-import { BudgetExhausted, getOrCreate, withinBudget, type Budget } from "../../../checker/index.js";
+import { BudgetExhausted, withinBudget, type Budget } from "../../../checker/index.js";
 import { workBudget } from "../../transactions/checker/common/cycles.js";
 import type { OrderRules } from "./as-transactions.js";
 import type { OrderAnswer } from "./ask-engine.js";
@@ -132,7 +132,7 @@ class Search {
     this.#writersLeft = new Int32Array(columns.valueCount);
 
     for (const row of rows) {
-      const queue = getOrCreate(this.#queues, columns.session[row], (): Queue => ({ rows: [], taken: 0 }));
+      const queue = this.#queues.getOrInsertComputed(columns.session[row], (): Queue => ({ rows: [], taken: 0 }));
       if (columns.isAcknowledged(row)) queue.rows.push(row);
       else this.#optional.push({ row, queue, after: queue.rows.length });
       this.#countAsLeft(row, 1);

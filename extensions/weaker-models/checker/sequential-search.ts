@@ -3,7 +3,7 @@
 // has a queue of its own, which opens when the earlier operations of its session have been taken. A read is taken as
 // soon as it is legal, because it changes nothing and so waiting gains nothing.
 import { sessionOf, type Operation } from "../../../history/index.js";
-import { getOrCreate, type Budget, type Model } from "../../../checker/index.js";
+import type { Budget, Model } from "../../../checker/index.js";
 
 /** Returns an order as indices into `operations`, or null if there is none. Throws BudgetExhausted. */
 export function searchSequential<State>(
@@ -87,7 +87,7 @@ function queuesOf<State>(model: Model<State>, operations: readonly Operation[]):
   for (const [position, operation] of inOrder) {
     if (operation.outcome === "fail" || (operation.outcome === "info" && model.isRead(operation))) continue;
 
-    const queue = getOrCreate(queueBySession, sessionOf(operation), addQueue);
+    const queue = queueBySession.getOrInsertComputed(sessionOf(operation), addQueue);
     const acknowledged = queues[queue]?.positions ?? [];
     if (operation.outcome === "ok") acknowledged.push(position);
     else queues.push({ positions: [position], opensAfter: { queue, taken: acknowledged.length } });

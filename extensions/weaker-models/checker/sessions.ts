@@ -3,14 +3,7 @@
 //
 // Values are the numbers that engines/register/normalise.ts gives them, and 0 is the initial value.
 import { sessionOf, type Operation } from "../../../history/index.js";
-import {
-  addTo,
-  groupBy,
-  isWrite,
-  observedValue,
-  type NormalisedRegister,
-  type RegisterOperation,
-} from "../../../checker/index.js";
+import { isWrite, observedValue, type NormalisedRegister, type RegisterOperation } from "../../../checker/index.js";
 
 /** Stands for the write of the initial value, where the position of a write is expected. */
 export const initialWrite = -1;
@@ -57,7 +50,7 @@ const maxGuessing = 5_000_000;
  * `originals` is the list from which the register was normalised, which tells the session of each operation.
  */
 export function readSessions({ operations }: NormalisedRegister, originals: readonly Operation[]): Reading {
-  const writers = groupBy(operations.filter(isWrite), ({ value }) => value);
+  const writers = Map.groupBy(operations.filter(isWrite), ({ value }) => value);
   const happened = new Set<RegisterOperation>();
   const known = new Map<RegisterOperation, number>();
   const provedBy = new Map<number, number>();
@@ -181,7 +174,7 @@ function bySession(
     if (original === undefined) continue;
 
     const isIndeterminate = original.outcome === "info";
-    addTo(sessions, sessionOf(original), {
+    sessions.getOrInsert(sessionOf(original), []).push({
       position,
       writes: isWrite(operation),
       isIndeterminate,

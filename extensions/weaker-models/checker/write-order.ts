@@ -19,7 +19,7 @@
 //
 // An indeterminate write follows the earlier rows of its session, but constrains no later one (history/session.ts).
 // A "row" is the index of an operation in the table `Accesses`.
-import { getOrCreate, isGuarantee, type WeakerModel } from "../../../checker/index.js";
+import { isGuarantee, type WeakerModel } from "../../../checker/index.js";
 import { cycleIn, sortTopologically, type Edge } from "./graph.js";
 import { initialWrite } from "./sessions.js";
 
@@ -174,7 +174,7 @@ function addEdgesOfModel(graph: WriteGraph, accesses: Accesses, model: WeakerMod
     const hasEarlierKind = ordersAll || isWrite(row) === earlierIsWrite;
     if (write === uncertain || !(hasEarlierKind || kindsDiffer)) continue;
 
-    const session = getOrCreate(sessions, sessionOf(row), () => ({ last: -1, ownWrites: [] }));
+    const session = sessions.getOrInsertComputed(sessionOf(row), () => ({ last: -1, ownWrites: [] }));
     const { last } = session;
     if (hasEarlierKind && !isIndeterminate(row)) session.last = row;
 

@@ -13,7 +13,6 @@
 // This file knows the current run. `memory.ts` adds what earlier runs have tried.
 import { isReadPoint, type Cluster, type NodeName, type Point, type System } from "../../../cluster/index.js";
 import type { Fault } from "../index.js";
-import { getOrCreate } from "../../../checker/index.js";
 import type { PointMemory } from "./memory.js";
 import { isCallError, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
 import { diskFillsUp, failureModeName, failureModes } from "./failure-modes.js";
@@ -151,7 +150,7 @@ export class PointCoverage {
   }
 
   #countCallOfStart(node: NodeName, point: Point): void {
-    const calls = getOrCreate(this.#callsOfStart, node, () => new Map<Point, number>());
+    const calls = this.#callsOfStart.getOrInsertComputed(node, () => new Map<Point, number>());
     increment(calls, point);
     this.#callsPerStart.set(point, Math.max(this.callsPerStartAt(point), calls.get(point) ?? 1));
   }
@@ -187,7 +186,12 @@ export class PointCoverage {
   }
 
   #known(point: Point): KnownPoint {
-    return getOrCreate(this.#points, point, () => ({ point, visits: new Map(), tiers: new Set(), injections: 0 }));
+    return this.#points.getOrInsertComputed(point, () => ({
+      point,
+      visits: new Map(),
+      tiers: new Set(),
+      injections: 0,
+    }));
   }
 
   /** Notes that the node enters an occasion. The points that it reaches from now on belong to this occasion. */

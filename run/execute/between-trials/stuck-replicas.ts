@@ -3,7 +3,7 @@
 // Such a replica may only lag. But one that never moves again would be left out of every comparison, and the run would
 // look healthy. So Minos asks for the digests again under load, until each replica has moved. A position may be any
 // value, so this tells only whether it has changed. catch-up.ts does more for a system whose statuses have positions.
-import { bootsPerRestart, canonical, groupBy, replicaSubject } from "../../../checker/index.js";
+import { bootsPerRestart, canonical, replicaSubject } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
 import { awaitProgress, type Progress } from "../await-progress.js";
@@ -20,7 +20,7 @@ export const standingOf = (replica: Replica): string => `${replica.node} ${setId
 
 /** The replicas of each shard whose replicas are not all at one position. */
 export const unevenShardsOf = (replicas: readonly Replica[]): readonly (readonly Replica[])[] =>
-  [...groupBy(replicas, shardOf).values()].filter((peers) => new Set(peers.map(setIdOf)).size > 1);
+  [...Map.groupBy(replicas, shardOf).values()].filter((peers) => new Set(peers.map(setIdOf)).size > 1);
 
 /** Records each replica that stays where it is in `before` for the whole bound. Returns whether there was one. */
 export async function recordStuckReplicas(

@@ -2,7 +2,6 @@
 // acknowledged, so it must return that value, and the check needs no search.
 import {
   canonical,
-  groupBy,
   seconds,
   show,
   systemViolation,
@@ -94,7 +93,7 @@ export class WrittenOnceChecker {
   check({ isUnsettled = false }: { readonly isUnsettled?: boolean }) {
     const misses = [...this.#misses.values()];
     const violations: Violation[] = [];
-    for (const alike of groupBy(misses, (miss) => `${miss.reader} ${this.#classOf(miss, isUnsettled)}`).values()) {
+    for (const alike of Map.groupBy(misses, (miss) => `${miss.reader} ${this.#classOf(miss, isUnsettled)}`).values()) {
       // Where a node may lag, its earliest miss was allowed at the time, and would point to the wrong fault. A value
       // that has vanished shows when the damage was done.
       const first = (this.mayLag ? alike.find(({ hasVanished }) => hasVanished) : undefined) ?? alike[0];

@@ -1,7 +1,7 @@
 // Fetches what each node's log has decided, for the check that replicas agree. A decision is one committed entry of a
 // replicated log. A node that takes snapshots forgets the start of its log, so the logs are read piece by piece while
 // the run goes on, and their rest after the final reads.
-import { getOrCreate, type NodeDecisions } from "../../../checker/index.js";
+import type { NodeDecisions } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../../cluster/index.js";
 import type { Observer, RunContext } from "../observer.js";
 
@@ -62,7 +62,7 @@ export class DecisionArchive {
    */
   reader(node: NodeName, group: number, incarnation: unknown): LogReader {
     const empty = (): KeptLog => ({ node, group, decisions: [], from: 0, incarnation, isPartial: true });
-    const log = getOrCreate(this.#logs, `${group} ${node}`, empty);
+    const log = this.#logs.getOrInsertComputed(`${group} ${node}`, empty);
     if (log.incarnation !== incarnation) Object.assign(log, { from: 0, incarnation });
 
     return {

@@ -7,7 +7,7 @@
 //   not tested   missing fsyncs: --nemesis power-cut
 //                partitions: --nemesis partition
 //                disk errors: --nemesis deep --time-limit 180s
-import { allowsStaleReads, groupBy, type NotTested } from "../../../checker/index.js";
+import { allowsStaleReads, type NotTested } from "../../../checker/index.js";
 import type { Capabilities, CapabilityName, GroupLayout, System } from "../../../cluster/index.js";
 import { faultsOf, ampleTimeLimitMs, faults, toleratedKinds } from "../../../nemesis/index.js";
 import type { Plan } from "../../prepare/plan.js";
@@ -121,7 +121,9 @@ const remedies = fromExtensions((): ReadonlyMap<string, RemedyOf> => {
 /** Adds advice to the entries that can have it, and puts those first, the most valuable one at the top. */
 export function withAdvice(entries: readonly NotTested[], situation: Situation): readonly NotTested[] {
   const { system, groups, capabilities } = situation;
-  const services = groups.flatMap(({ members }) => [...groupBy(members, (node) => serviceOf(system, node)).values()]);
+  const services = groups.flatMap(({ members }) => [
+    ...Map.groupBy(members, (node) => serviceOf(system, node)).values(),
+  ]);
   const common = {
     ...situation,
     replicas: Math.max(1, ...services.map((nodes) => nodes.length)),

@@ -1,6 +1,6 @@
 // Answers questions about a finished run, such as "when did this fault hit?" or "did this node exit during it?". They
 // are asked by the rules that decide what the faults of a run have tested (witness.ts and entries.ts).
-import { getOrCreate, type FaultSpan } from "../../../checker/index.js";
+import type { FaultSpan } from "../../../checker/index.js";
 import type { GroupLayout, StatusSample, System } from "../../../cluster/index.js";
 import { runnerEvents, type FaultEvidence, type History, type TimeNs } from "../../../history/index.js";
 import { faultOfKind, type BuiltInFault } from "../../../nemesis/index.js";
@@ -111,7 +111,7 @@ export class RunFacts {
   hasAnsweredClient(node: string): boolean {
     const { history } = this.input;
     const isSuccessAtNode = (index: number): boolean => history.node(index) === node && history.outcome(index) === "ok";
-    return getOrCreate(this.#hasAnsweredByNode, node, () => history.where(isSuccessAtNode).next().done !== true);
+    return this.#hasAnsweredByNode.getOrInsertComputed(node, () => history.where(isSuccessAtNode).next().done !== true);
   }
 
   /** What was seen at this stage of the fault. The evidence is empty if the fault never came that far. */

@@ -1,6 +1,6 @@
 // Lists the checks between trials that a run had to leave out. A later fault or write may have repaired what such a
 // check would have seen, so the final reads do not make up for it.
-import { groupBy, type NotTested } from "../../../checker/index.js";
+import type { NotTested } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { SkippedCheck } from "../../run-record.js";
 
@@ -8,7 +8,7 @@ import type { SkippedCheck } from "../../run-record.js";
 export function notTestedBetweenTrials(skipped: readonly SkippedCheck[], trialCount: number): readonly NotTested[] {
   if (skipped.length === 0) return [];
 
-  const byClause = groupBy(skipped, ({ task, because }) => `Minos did not ${task}, because ${because}`);
+  const byClause = Map.groupBy(skipped, ({ task, because }) => `Minos did not ${task}, because ${because}`);
   const sentences = [...byClause].map(
     ([clause, { length }]) => `After ${length} of ${plural(trialCount, "trial")}, ${clause}.`,
   );

@@ -1,5 +1,4 @@
 // Keeps what has become of each cell's ids, and says what that makes of the cell.
-import { groupBy } from "../../../../checker/index.js";
 import { keyOfCell, type Cell } from "../cell.js";
 import type { CellOutcome, Symptom } from "../events.js";
 import type { TakenStep } from "./ways.js";
@@ -46,7 +45,7 @@ export const keyOfSymptom = (symptom: Symptom | undefined): string => `${symptom
 /** A cell has failed if its only attempt has. A failure that most repeats do not share had another cause. */
 function judged(placed: PlacedCell, attempts: readonly Attempt[]): JudgedCell {
   const failed = attempts.filter(({ symptom }) => symptom !== undefined);
-  const alike = [...groupBy(failed, ({ symptom }) => keyOfSymptom(symptom)).values()];
+  const alike = [...Map.groupBy(failed, ({ symptom }) => keyOfSymptom(symptom)).values()];
   const [failures = []] = alike.toSorted((first, second) => second.length - first.length);
 
   const hasFailed = failures.length >= Math.max(Math.min(2, attempts.length), attempts.length / 2);
@@ -56,7 +55,7 @@ function judged(placed: PlacedCell, attempts: readonly Attempt[]): JudgedCell {
 
 /** Judges each of the cells once, in their order. */
 export function judgeCells(cells: readonly PlacedCell[], attempts: readonly Attempt[]): readonly JudgedCell[] {
-  const attemptsByCell = groupBy(attempts, ({ cell }) => keyOfCell(cell));
+  const attemptsByCell = Map.groupBy(attempts, ({ cell }) => keyOfCell(cell));
   const distinct = new Map(cells.map((placed) => [keyOfCell(placed.cell), placed]));
   return [...distinct].map(([key, placed]) => judged(placed, attemptsByCell.get(key) ?? []));
 }

@@ -2,7 +2,6 @@
 //
 // A fix may reword or remove the step of a cell. Its flaw could then sit at any other step of that caller, so all of these
 // stand in for it. They may also meet a flaw that is not fixed yet, and that one is left to its own cell.
-import { groupBy } from "../../../../checker/index.js";
 import { isSameStep, keyOfCell, keyOfStep, type Cell, type Hit, type WayStep } from "../cell.js";
 import type { ListedResult } from "../events.js";
 import type { JudgedCell, PlacedCell } from "./attempts.js";
@@ -21,7 +20,7 @@ function wayOf({ hits: [hit], variant }: Cell, ways: readonly UsualWay[]): numbe
 
 /** What stands in for a first hit: each step of its caller, broken alike, and once for all the ways that have it. */
 function standInsFor(hit: Hit, { under_load: isUnderLoad }: Cell, ways: readonly UsualWay[]): readonly PlacedCell[] {
-  const byHits = groupBy(likeHit(firstHitsOf(ways), hit), ({ cell }) => keyOfCell({ hits: cell.hits }));
+  const byHits = Map.groupBy(likeHit(firstHitsOf(ways), hit), ({ cell }) => keyOfCell({ hits: cell.hits }));
   const firsts = [...byHits.values()].flatMap((alike) => alike.slice(0, 1));
   return firsts.map(({ way, cell }) => ({
     way,
@@ -127,7 +126,7 @@ export class ListedCells {
     const isTested = ({ cell }: PlacedCell): boolean => (resultOf(cell, results)?.attempts.length ?? 0) > 0;
 
     const needed = this.#standIns.get(listed)?.filter(isNeeded) ?? [];
-    return [...groupBy(needed, placeOf).values()].filter((alike) => !alike.some(isTested)).flat();
+    return [...Map.groupBy(needed, placeOf).values()].filter((alike) => !alike.some(isTested)).flat();
   }
 
   judge(results: readonly JudgedCell[]): readonly ListedResult[] {

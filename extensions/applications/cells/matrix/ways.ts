@@ -5,7 +5,6 @@
 //
 //   id % 3 = 0    INSERT  LPUSH  BRPOP  POST /vouchers  POST /mails
 //   the others    INSERT  LPUSH  BRPOP  (SELECT rates)  POST /mails
-import { groupBy } from "../../../../checker/index.js";
 import { isCall, isOfVariant, isSameStep, isWebhook, keyOfStep, type Variant, type WayStep } from "../cell.js";
 
 /** What decides how a step can be broken. */
@@ -63,7 +62,7 @@ function variantOf(chosen: readonly HealthyId[], ids: readonly HealthyId[]): Var
 
 function usualStepsOf(ids: readonly HealthyId[]): readonly UsualStep[] {
   const all = ids.flatMap(({ steps }) => steps.map((taken, position) => ({ ...taken, position })));
-  const alike = [...groupBy(all, ({ step }) => keyOfStep(step)).values()];
+  const alike = [...Map.groupBy(all, ({ step }) => keyOfStep(step)).values()];
   const isOfMost = (takers: readonly unknown[]): boolean => takers.length > ids.length / 2;
 
   // A poll may meet an id once, several times or never, and a number in an answer or in a pushed message may only look like a key.
@@ -96,7 +95,7 @@ export function waysOf(ids: readonly HealthyId[]): readonly UsualWay[] {
   const forks = usualStepsOf(ids).filter(
     ({ step, share }) => share < 1 && variantOf(takersOf(step), ids) !== undefined,
   );
-  const groups = [...groupBy(ids, (id) => forks.map(({ step }) => takes(id, step)).join()).values()];
+  const groups = [...Map.groupBy(ids, (id) => forks.map(({ step }) => takes(id, step)).join()).values()];
 
   return groups
     .toSorted((first, second) => second.length - first.length)

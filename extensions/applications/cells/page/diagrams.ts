@@ -1,5 +1,4 @@
 // Makes the sequence diagram of each cell's id. The diagrams of a run differ in little but their times, so they share their steps.
-import { getOrCreate, groupBy } from "../../../../checker/index.js";
 import { endingOf } from "../../way/follow.js";
 import { withHits, type TimedHit } from "../../way/hits.js";
 import { RequestIndex } from "../../way/requests.js";
@@ -17,7 +16,7 @@ export class Diagrams {
 
   constructor(private readonly traffic: Traffic) {
     this.#index = new RequestIndex(traffic.requests, traffic.effects);
-    this.hitsById = groupBy(traffic.hits, ({ detail }) => detail.id);
+    this.hitsById = Map.groupBy(traffic.hits, ({ detail }) => detail.id);
   }
 
   /** The way of an id with its hits marked, or nothing if the history lacks the id. */
@@ -38,7 +37,10 @@ export class Diagrams {
   #packed(steps: readonly Step[]): readonly PackedStep[] {
     const timesMs = steps.map(({ timeNs }) => Math.round(timeNs / 1e6));
     return steps.map(({ timeNs: _timeNs, idempotencyKey: key, ...shared }, index) => {
-      const position = getOrCreate(this.#positions, JSON.stringify(shared), () => this.sharedSteps.push(shared) - 1);
+      const position = this.#positions.getOrInsertComputed(
+        JSON.stringify(shared),
+        () => this.sharedSteps.push(shared) - 1,
+      );
       const afterMs = (timesMs[index] ?? 0) - (timesMs[index - 1] ?? 0);
       return key === undefined ? [position, afterMs] : [position, afterMs, key];
     });

@@ -1,5 +1,4 @@
 // Lays the cells of a matrix out in tables. A row is the step of a cell's last hit, and a column is how that step is broken.
-import { groupBy } from "../../../../checker/index.js";
 import { isSameStep, keyOfCell, keyOfStep, type Cell, type Hit, type WayStep } from "../cell.js";
 import type { CellFind, Matrix } from "../events.js";
 import { clauseOf, isRetry } from "../story.js";
@@ -25,7 +24,7 @@ function headingOf(cell: Cell): string | undefined {
 
 /** The rows of one step. There are several only if two cells would share a place, as listed cells of two variants do. */
 function rowsOfStep(step: WayStep, entries: readonly Entry[], windows: readonly number[]): readonly MatrixRow[] {
-  const columns = [...groupBy(entries, ({ how }) => how).values()];
+  const columns = [...Map.groupBy(entries, ({ how }) => how).values()];
   const rowCount = Math.max(1, ...columns.map(({ length }) => length));
 
   return Array.from({ length: rowCount }, (_, row) => {
@@ -59,13 +58,13 @@ export function tablesOf({ ways, results }: Matrix, finds: readonly CellFind[]):
     const hit = cell.hits.at(isRetry(cell) ? 0 : -1);
     return hit === undefined ? [] : { ...hit, position, cell, way };
   });
-  const byWay = [...groupBy(entries, ({ way }) => way)].toSorted(([first], [second]) => first - second);
+  const byWay = [...Map.groupBy(entries, ({ way }) => way)].toSorted(([first], [second]) => first - second);
 
   return byWay.flatMap(([way, ofWay]) =>
     stages.flatMap((stage) => {
       const ofStage = ofWay.filter(({ cell }) => stageOf(cell) === stage);
       const usualSteps = stage === "second" ? [] : (ways[way]?.steps ?? []);
-      const groups = [...groupBy(ofStage, ({ cell }) => headingOf(cell)).values()];
+      const groups = [...Map.groupBy(ofStage, ({ cell }) => headingOf(cell)).values()];
       return groups.length === 0
         ? []
         : { way, stage, groups: groups.map((alike) => groupOf(alike, usualSteps, finds)) };

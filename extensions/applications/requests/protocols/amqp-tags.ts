@@ -3,7 +3,6 @@
 // An acknowledgement names a message only by its tag, which counts the messages of one channel in one direction. With the flag
 // `multiple`, it stands for all earlier ones too.
 import { randomBytes } from "node:crypto";
-import { getOrCreate } from "../../../../checker/index.js";
 
 const maxUnacknowledged = 10_000;
 
@@ -28,14 +27,14 @@ export class Tags {
 
   /** The value that stands for a message. A published one does not carry its tag, and has the next. */
   ofMessage(channel: number, tag?: number): string {
-    const state = getOrCreate(this.#channels, channel, () => new Channel());
+    const state = this.#channels.getOrInsertComputed(channel, () => new Channel());
     state.lastTag = tag ?? state.lastTag + 1;
     if (state.unacknowledged.size < maxUnacknowledged) state.unacknowledged.add(state.lastTag);
     return state.valueOf([state.lastTag]);
   }
 
   ofAcknowledgement(channel: number, tag: number, isMultiple: boolean): string {
-    const state = getOrCreate(this.#channels, channel, () => new Channel());
+    const state = this.#channels.getOrInsertComputed(channel, () => new Channel());
     const { unacknowledged } = state;
     const tags = isMultiple ? [...unacknowledged].filter((earlier) => tag === 0 || earlier <= tag) : [tag];
     for (const acknowledged of tags) unacknowledged.delete(acknowledged);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { groupBy, judge } from "../../../../checker/index.js";
+import { judge } from "../../../../checker/index.js";
 import { formatEdn } from "../../../formats/edn/write-edn.js";
 import { operationsOf } from "../../../../history/index.js";
 import { readHistory } from "../../../formats/read-history.js";
@@ -91,7 +91,7 @@ test("leases are kept alive for several lengths, but only if the client can rene
     expect(verdict.valid).toBe(true);
     return operationsOf(events).filter((one) => one.function === "lease-renew" && one.output === true);
   };
-  const ofLeases = groupBy(renewals(["lease-renew"]), ({ key, input }) => JSON.stringify([key, input]));
+  const ofLeases = Map.groupBy(renewals(["lease-renew"]), ({ key, input }) => JSON.stringify([key, input]));
   const spansNs = [...ofLeases.values()].map((all) => (all.at(-1)?.callNs ?? 0) - (all[0]?.callNs ?? 0));
   expect(Math.max(...spansNs)).toBeGreaterThan(2.5 * options.mutex.ttl_ms * 1e6);
   expect(renewals([])).toEqual([]);

@@ -1,5 +1,4 @@
 // Correct logs for `simulate`. They share one counter, so their offsets have holes.
-import { getOrCreate } from "../../../../checker/index.js";
 import type { ClientRequest } from "../../../../cluster/index.js";
 import { countWhile } from "../../../../common/index.js";
 import type { JsonValue } from "../../../../history/index.js";
@@ -16,7 +15,7 @@ export const emptyState = (): BrokerState => ({ logs: new Map(), next: 100 });
 export const broker =
   (state = emptyState(), batch = 64) =>
   ({ function: name, key, input }: ClientRequest): JsonValue => {
-    const log = getOrCreate(state.logs, key, () => []);
+    const log = state.logs.getOrInsert(key, []);
     if (name === "send") {
       log.push([state.next, input]);
       return state.next++;

@@ -1,6 +1,5 @@
 // A small Kafka in memory, with transactional ids, epochs, a last stable offset and committed offsets, and a client for
 // it that follows docs/models.md#transactions-on-logs. A test can plant one bug in the server.
-import { getOrCreate } from "../../../../checker/index.js";
 import type { ClientRequest } from "../../../../cluster/index.js";
 import type { Random } from "../../../../common/index.js";
 import { transactInputOf } from "../../../../history/index.js";
@@ -69,11 +68,16 @@ export class TransactionalLog {
   }
 
   #logOf(key: string): StoredLog {
-    return getOrCreate(this.#logs, key, () => ({ records: [], nextOffset: 0 }));
+    return this.#logs.getOrInsertComputed(key, () => ({ records: [], nextOffset: 0 }));
   }
 
   #stateOf(id: string): Coordinated {
-    return getOrCreate(this.#ids, id, () => ({ epoch: 0, open: new Map(), committedOffsets: [], lateMarker: null }));
+    return this.#ids.getOrInsertComputed(id, () => ({
+      epoch: 0,
+      open: new Map(),
+      committedOffsets: [],
+      lateMarker: null,
+    }));
   }
 
   /** Fences the earlier producers of the id, and returns the new epoch. */
@@ -94,7 +98,7 @@ export class TransactionalLog {
       this.#finish(state, state.lateMarker.epoch, state.lateMarker.commits);
       state.lateMarker = null;
     }
-    return getOrCreate(state.open, epoch, () => ({ beganMs: this.nowMs(), records: new Map(), offset: null }));
+    return state.open.getOrInsertComputed(epoch, () => ({ beganMs: this.nowMs(), records: new Map(), offset: null }));
   }
 
   send(producer: Producer, key: string, value: string): number {
@@ -103,7 +107,7 @@ export class TransactionalLog {
     const record: StoredRecord = { offset: log.nextOffset, value, state: "open" };
     log.nextOffset += 1;
     log.records.push(record);
-    getOrCreate(records, log, () => []).push(record);
+    records.getOrInsert(log, []).push(record);
     return record.offset;
   }
 

@@ -3,7 +3,7 @@
 // Any cycle proves an anomaly, but a short one is easier to understand. So the search starts a breadth-first search
 // at one transaction after another, beginning with the smallest strongly connected component. Once it has a cycle,
 // it goes on for a fixed amount of work, and not of time, so that every machine reports the same cycles.
-import { Budget, getOrCreate, withinBudget } from "../../../../checker/index.js";
+import { Budget, withinBudget } from "../../../../checker/index.js";
 import type { Edge } from "./engine.js";
 import { emptyColumn } from "./facts.js";
 import {
@@ -64,14 +64,14 @@ export class CycleFinder {
    * linear time only for G-single.
    */
   find(shape: CycleShape, precedence: Precedence, budget: Budget): readonly Hop[][] {
-    return getOrCreate(this.#found, `${shape} ${precedence}`, () =>
+    return this.#found.getOrInsertComputed(`${shape} ${precedence}`, () =>
       this.#search(shape, kindsOf(shape, precedence), budget),
     );
   }
 
   /** The strongly connected components of the edges whose kinds are in `mask`. */
   components(mask: number): Components {
-    return getOrCreate(this.#components, mask, () =>
+    return this.#components.getOrInsertComputed(mask, () =>
       componentsOf(this.graph, mask, mask === allKinds ? undefined : this.components(allKinds)),
     );
   }

@@ -6,7 +6,7 @@
 import { outcomes } from "../../../../history/index.js";
 import { stepsOf } from "../../history/operations.js";
 import type { TransactionHistory } from "../../history/transaction-history.js";
-import { CertificateMismatch, groupBy, timeLeftMs } from "../../../../checker/index.js";
+import { CertificateMismatch, timeLeftMs } from "../../../../checker/index.js";
 import { verifyCounterexample } from "../../verifier/verify-counterexample.js";
 import { lastValueOf, stepsIn, valuesOf, type Facts } from "../common/facts.js";
 import { isolationChecker, type Anomaly } from "../result.js";
@@ -21,7 +21,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const { name, message, edges } = finding.describe(describer);
 
   // The transactions of the counterexample, in the order of the cycle, each with the steps that the proof needs.
-  const steps = groupBy(
+  const steps = Map.groupBy(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
     (step) => transactionOf[step] ?? 0,
   );

@@ -4,7 +4,6 @@
 // A version is the value that the final write of a committed transaction gives to a key. A version is named by the
 // number of that write's step. (A step is one read or write of a transaction; see common/facts.ts.)
 import { indicesBelow } from "../../../../history/index.js";
-import { groupBy } from "../../../../checker/index.js";
 import { lastValueOf, roles, type Facts } from "../common/facts.js";
 import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";
@@ -95,9 +94,9 @@ export function* pairsByVersionNumber(accesses: Accesses): Generator<readonly [n
   const number = (write: number): number => versionNumberOf(accesses, write);
   const numberedWrites = [...accesses.writes].filter((write) => !Number.isNaN(number(write)));
   numberedWrites.sort((one, other) => number(one) - number(other));
-  for (const writes of groupBy(numberedWrites, (write) => accesses.history.key[write]).values()) {
+  for (const writes of Map.groupBy(numberedWrites, (write) => accesses.history.key[write]).values()) {
     let before: readonly number[] = [];
-    for (const equals of groupBy(writes, number).values()) {
+    for (const equals of Map.groupBy(writes, number).values()) {
       for (const earlier of before) for (const later of equals) yield [earlier, later];
       before = equals;
     }

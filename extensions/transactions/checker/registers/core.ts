@@ -5,7 +5,7 @@
 // engine for known orders (../versions/engine.ts) find the cycle. It chooses the order with the mildest anomaly, so the
 // reported class never overstates the bug.
 import { TransactionHistoryBuilder } from "../../history/builder.js";
-import { groupBy, withinBudget, type Budget, type IsolationLevel } from "../../../../checker/index.js";
+import { withinBudget, type Budget, type IsolationLevel } from "../../../../checker/index.js";
 import { shapeOf, workBudget } from "../common/cycles.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { factsOf, lastValueOf } from "../common/facts.js";
@@ -96,7 +96,7 @@ function shrinkCore(
 function partOf(whole: Accesses, steps: readonly number[]): Accesses {
   const { history, transactionOf } = whole;
   const builder = new TransactionHistoryBuilder({ model: "rw-register" });
-  for (const [transaction, ownSteps] of groupBy(steps, (step) => transactionOf[step] ?? 0)) {
+  for (const [transaction, ownSteps] of Map.groupBy(steps, (step) => transactionOf[step] ?? 0)) {
     const called = builder.call(history.process[transaction] ?? 0, history.callNs[transaction] ?? 0);
     builder.complete(called, "ok", history.returnNs[transaction] ?? 0);
     for (const step of ownSteps) {

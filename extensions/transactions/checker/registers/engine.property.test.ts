@@ -8,7 +8,6 @@ import type { TransactionHistory } from "../../history/transaction-history.js";
 import { cases } from "../../../../test/testing/cases.js";
 import { Budget } from "../../../../checker/common/budget.js";
 import { isGuarantee, isolationLevels, implies, type IsolationLevel } from "../../../../checker/common/isolation.js";
-import { groupBy } from "../../../../checker/common/values.js";
 import { factsOf, lastValueOf, type Facts } from "../common/facts.js";
 import { flawRules } from "../common/flaws.js";
 import { versionEngine } from "../versions/engine.js";
@@ -90,7 +89,7 @@ test.each([
     const facts = factsOf(generate(createRandom(seed)));
     const writes = [...accessesOf(facts).writes];
     let orders: number[][] = [[]];
-    for (const ofKey of groupBy(writes, (write) => facts.history.key[write]).values())
+    for (const ofKey of Map.groupBy(writes, (write) => facts.history.key[write]).values())
       orders = ordersOf(facts, ofKey).flatMap((more) => orders.map((order) => [...order, ...more]));
     const judges = orders.map((order) => judgeOf(facts, order));
     const engine = registerEngine(facts);

@@ -1,6 +1,6 @@
 // The engine for registers without version numbers. A read of a register shows only its latest value, so the history
 // does not tell in which order the writes of a key took effect. A level holds if some such order satisfies it.
-import { getOrCreate, type Budget, type IsolationLevel } from "../../../../checker/index.js";
+import type { Budget, IsolationLevel } from "../../../../checker/index.js";
 import type { Engine } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
 import { levelRules, needsSearch, precedences } from "../common/levels.js";
@@ -20,7 +20,7 @@ export function registerEngine(facts: Facts): Engine {
    * try, and most databases respect session order and real time anyway.
    */
   const search = ({ forbids, precedence }: Requirement, budget: Budget): Decision =>
-    getOrCreate(searched, `${forbids} ${precedence}`, () => {
+    searched.getOrInsertComputed(`${forbids} ${precedence}`, () => {
       const stricter = precedences[precedences.indexOf(precedence) + 1];
       if (forbids === "G-single") {
         const snapshots = search({ forbids: "G-nonadjacent", precedence }, budget);

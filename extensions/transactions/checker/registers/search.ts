@@ -7,7 +7,7 @@
 // edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses behind the
 // cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back removes
 // edges but keeps the schedule, so it loses no progress elsewhere in the history.
-import { getOrCreate, type Budget } from "../../../../checker/index.js";
+import type { Budget } from "../../../../checker/index.js";
 import type { Grounds } from "./proof-graph.js";
 import type { Pair, Schedule } from "./schedule.js";
 
@@ -90,7 +90,10 @@ export class Search {
 
   #literalOf([earlier, later]: Pair): Literal {
     if (earlier > later) return this.#literalOf([later, earlier]).opposite;
-    return getOrCreate(this.#literals, earlier * this.schedule.chains.count + later, () => new Literal(earlier, later));
+    return this.#literals.getOrInsertComputed(
+      earlier * this.schedule.chains.count + later,
+      () => new Literal(earlier, later),
+    );
   }
 
   #assign(literal: Literal, cause: Clause | null): void {

@@ -4,7 +4,6 @@
 // A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and
 // an rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its
 // edges. `cycleOf` finds the steps behind the few edges of a cycle again.
-import { groupBy } from "../../../../checker/index.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { lastValueOf, roles, stepsIn } from "../common/facts.js";
 import { addRealTime, addSessions, Graph, kinds } from "../common/graph.js";
@@ -91,7 +90,7 @@ export function conflictOf(
     stepsIn(history, transaction).filter(
       (step) => versionIndex[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
-  const later = groupBy(stepsOf(to, kind[1]), (step) => history.key[step]);
+  const later = Map.groupBy(stepsOf(to, kind[1]), (step) => history.key[step]);
   // The range in which the `versionIndex` of the step of `to`, minus that of the step of `from`, must lie. A read's
   // index is that of the first write that it misses. So an rw edge needs a difference of at least 0. A read of a
   // register returns the write at a difference of exactly 1, and a read of a list also shows all earlier appends.

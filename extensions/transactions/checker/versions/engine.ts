@@ -1,6 +1,6 @@
 // The engine for histories that show the order of each key's writes: lists, and registers with version numbers.
 // As in Elle, it builds one graph of dependencies, and looks in it for the cycles that each level forbids.
-import { getOrCreate, withinBudget } from "../../../../checker/index.js";
+import { withinBudget } from "../../../../checker/index.js";
 import { CycleFinder, workBudget } from "../common/cycles.js";
 import type { Answer, Cycle, Engine } from "../common/engine.js";
 import { kinds, kindsOf, topologicalOrder, splitGraph } from "../common/graph.js";
@@ -16,7 +16,7 @@ export function versionEngine(versions: Versions): Engine {
   const found = new Map<string, readonly Cycle[]>();
   /** The cycles for an explanation. The work is limited to about eight passes over the graph, and a fixed amount. */
   const cyclesOf = (shape: CycleShape, precedence: Precedence): readonly Cycle[] =>
-    getOrCreate(found, `${shape} ${precedence}`, () => {
+    found.getOrInsertComputed(`${shape} ${precedence}`, () => {
       const cycles = withinBudget(() => finder.find(shape, precedence, workBudget(1e6 + 8 * graph.vertexCount)));
       return (cycles ?? []).map((hops) => cycleOf(versions, hops));
     });

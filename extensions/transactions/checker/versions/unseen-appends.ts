@@ -4,7 +4,7 @@
 // unseen appends came first, so a backtracking search chooses an order for each pair. If both orders of a pair close a
 // forbidden cycle, the search returns to the latest choice that has a part in those cycles. That is conflict-directed
 // backjumping (Prosser, "Hybrid Algorithms for the Constraint Satisfaction Problem", 1993).
-import { groupBy, type Budget } from "../../../../checker/index.js";
+import type { Budget } from "../../../../checker/index.js";
 import { edgeOfSteps, type Answer, type Edge } from "../common/engine.js";
 import {
   allKinds,
@@ -184,7 +184,7 @@ export function orderWriters(versions: Versions, graph: Graph, mask: number, bud
   const { rank } = componentsOf(graph, mask);
   const pairs: Edge[] = [];
   for (const rivals of unseenAppendsByKey(versions)) {
-    for (const appends of groupBy(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
+    for (const appends of Map.groupBy(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
       for (const [index, later] of appends.entries()) {
         budget.spend(index);
         for (const earlier of appends.slice(0, index)) pairs.push(edgeOfSteps(versions.facts, "ww", earlier, later));
