@@ -59,7 +59,7 @@ export const beginsWithKill = ({ cell: { hits } }: PlacedCell): boolean =>
 export class CellQueue {
   readonly #waiting: PlacedCell[];
   readonly #postponed: PlacedCell[] = [];
-  /** The cells whose hits have not landed before. Each goes alone, because a backlog may change the way. */
+  /** The cells whose first ids have shown nothing. Each goes alone, because a backlog may change the way. */
   readonly #retried = new Set<PlacedCell>();
   readonly #killsEndMs: number;
   /** For each caller, when the latest cell began that is to break a late recovery there. */
@@ -84,6 +84,12 @@ export class CellQueue {
   putBack(placed: PlacedCell): void {
     this.#retried.add(placed);
     this.#waiting.unshift(placed);
+  }
+
+  /** Gives a cell another turn, after the kills that could overrun its id again (followed-ids.ts). */
+  putBehindKills(placed: PlacedCell): void {
+    this.#retried.add(placed);
+    this.#waiting.splice(this.#waiting.findLastIndex(hasKill) + 1, 0, placed);
   }
 
   /**

@@ -1,5 +1,10 @@
 // Follows each id through its steps while the run goes on, and tells which request is the one that an id's cell aims at.
-import { actsAtAnswer, isSameStep, nameOfStep, type Cell, type Hit, type WayStep } from "../cell.js";
+//
+// A hit may reach other ids than its own. It may harm them, and it may as well repair them: a kill rolls back the transaction that
+// would have doubled an effect, and the restart takes up the job that an error had stranded. An id is *overrun* if the hit of another
+// has certainly interrupted its work. If such an id ends well, that says nothing about its own hit.
+import { actsAtAnswer, isKill, isSameStep, nameOfStep, outsideServer } from "../cell.js";
+import type { Cell, Hit, WayStep } from "../cell.js";
 import type { StepTraits, TakenStep } from "../matrix/ways.js";
 
 /** A request or a call, as a relay or the outside service sees it. */
@@ -30,11 +35,13 @@ export class FollowedId {
   readonly hitTimesMs: number[] = [];
   /** Whether the hit of another id may have harmed this one. */
   isStruck = false;
+  isOverrun = false;
   submitCount = 0;
   /** The outcome of its latest submit, or undefined while that is under way. */
   outcome: "ok" | "fail" | "info" | undefined;
-  /** The node of its latest step, unless that has been killed since, and when that step was. */
-  node: string | undefined;
+  /** The nodes that may still work on the id: those that its latest hit has found waiting, and those of its steps since. */
+  nodes = new Set<string>();
+  /** When its latest step was. */
   seenMs = -Infinity;
   /** How many deliveries of its webhooks are under way. */
   openWebhooks = 0;
@@ -78,7 +85,7 @@ export class FollowedId {
     const leg = this.#legs.at(-1) ?? [];
     const earlier = leg.filter((sighting) => nameOfStep(sighting.step) === nameOfStep(exchange));
     const step = { caller, server, kind, ...(shown !== undefined && { shown }), nth: earlier.length + 1 };
-    this.node = exchange.node;
+    this.nodes.add(exchange.node);
     this.seenMs = timeMs;
     // An id that is polled for ever must not fill the memory.
     if (leg.length < maxStepsOfLeg) leg.push({ exchange, step, hasRequest, timeMs });
@@ -89,6 +96,10 @@ export class FollowedId {
   }
 
   noteHit(timeMs: number): void {
+    const leg = this.#legs.at(-1) ?? [];
+    const open = leg.filter((sighting) => !sighting.exchange.hasAnswer || sighting === leg.at(-1));
+    this.nodes = this.nodes.intersection(new Set(open.map(({ exchange }) => exchange.node)));
+
     this.hitTimesMs.push(timeMs);
     this.#legs.push([]);
   }
@@ -144,5 +155,26 @@ export class FollowedIds {
     const [first] = aims;
     const targets = aims.filter(({ how }) => how === first?.how).map(({ target }) => target);
     return first && { step: first.step, how: first.how, targets };
+  }
+
+  /**
+   * Notes that a hit has landed at an exchange of the ids `idsOfRequest`, and what it does to other ids than its targets. A broken
+   * connection may have been that of any id at the node. But only the request's own ids, and those at a killed node, certainly feel the hit.
+   */
+  land(
+    { targets, how }: Aim,
+    { node, server }: Exchange,
+    idsOfRequest: readonly number[],
+    isUnderWay: (followed: FollowedId) => boolean,
+  ): void {
+    const breaksConnection = server !== outsideServer && ["request-lost", "answer-lost", "held"].includes(how);
+    for (const other of this.all.filter((followed) => !targets.includes(followed) && isUnderWay(followed))) {
+      const isAtNode = other.nodes.has(node);
+      other.isOverrun ||= idsOfRequest.includes(other.id) || (isKill(how) && isAtNode);
+      other.isStruck ||= other.isOverrun || (breaksConnection && isAtNode);
+    }
+
+    for (const target of targets) target.noteHit(this.nowMs());
+    if (isKill(how)) for (const followed of this.all) followed.nodes.delete(node);
   }
 }

@@ -29,7 +29,7 @@ export interface HitsOptions {
   readonly holdMs: number;
   /** How long a late webhook is delayed. */
   readonly lateMs: number;
-  /** Whether an id may still have work at the node of its latest step. */
+  /** Whether an id may still have work at its nodes. */
   readonly isUnderWay: (followed: FollowedId) => boolean;
 }
 
@@ -304,20 +304,11 @@ export class Hits {
     return lengthMs;
   }
 
-  /** A kill or a broken connection may harm each id that is at the node. An error harms only the ids of its request. */
-  #land({ targets, step, how }: Aim, { node, server }: Exchange, idsOfRequest: readonly number[]): void {
+  #land(aim: Aim, exchange: Exchange, idsOfRequest: readonly number[]): void {
     const { ids, recording, isUnderWay } = this.options;
-    const breaksConnection = server !== outsideServer && ["request-lost", "answer-lost", "held"].includes(how);
-    const isAtNode = (other: FollowedId): boolean => other.node === node && isUnderWay(other);
-    const struck = ids.all.filter(
-      (other) => idsOfRequest.includes(other.id) || ((isKill(how) || breaksConnection) && isAtNode(other)),
-    );
+    const { targets, step, how } = aim;
 
-    for (const other of struck) if (!targets.includes(other)) other.isStruck = true;
-    if (isKill(how)) for (const other of struck) other.node = undefined;
-    for (const target of targets) {
-      target.noteHit(ids.nowMs());
-      recording.record(hitLanded.of({ id: target.id, node, step, how }));
-    }
+    ids.land(aim, exchange, idsOfRequest, isUnderWay);
+    for (const { id } of targets) recording.record(hitLanded.of({ id, node: exchange.node, step, how }));
   }
 }

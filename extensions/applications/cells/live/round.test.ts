@@ -70,7 +70,7 @@ function attemptsAfter(landed: Hit, outcome: FollowedId["outcome"]) {
   const cell = { hits: [landed] };
   const followed = Object.assign(new FollowedId(1, "k0", 0), { armed: cell, outcome });
   walk(followed, 0);
-  return attemptOf({ cell, way: 0, followed, bystanders: [], hasBlocked: false }, new Map());
+  return attemptOf({ cell, way: 0, followed, bystanders: [], hasBlocked: false, isOverrun: false }, new Map());
 }
 
 test.for([

@@ -4,7 +4,7 @@
 //
 // A control is an id without a hit. When it has got through, the application works again, and the next
 // cell may begin. cell-queue.ts orders the cells, and lets several share a control if the way is slow.
-import { isOfVariant, isSameStep, isWebhook } from "../cell.js";
+import { isOfVariant, isSameStep, isWebhook, keyOfCell } from "../cell.js";
 import type { Attempt, PlacedCell } from "../matrix/attempts.js";
 import { durationMsOf, goalsOf, type UsualWay } from "../matrix/ways.js";
 import type { IdVerdicts } from "../../effects/checker.js";
@@ -19,6 +19,8 @@ export interface SentCell extends PlacedCell {
   /** The ids without a hit that this one's may have harmed: its controls, and the load beside it. */
   readonly bystanders: FollowedId[];
   hasBlocked: boolean;
+  /** Whether its id was overrun (followed-ids.ts) in its own round. The hits of later rounds come after it has been judged. */
+  isOverrun: boolean;
 }
 
 export interface RoundOptions {
@@ -38,6 +40,8 @@ export interface RoundResult {
 
 /** A cell whose hit has not landed gets further ids: these many, or more if only some ids take its step. */
 const tries = { usual: 2, max: 16 };
+/** A cell gets at most so many ids in a round in the place of overrun ones. */
+const maxReplacements = 2;
 /** So many controls must fail before the application counts as blocked, since a hit may have lost a single one. */
 const maxControls = 3;
 const minPatienceMs = 1_500;
@@ -56,6 +60,7 @@ export const hasArrived = (followed: FollowedId, ways: readonly UsualWay[]): boo
 export class Round {
   readonly #sent: SentCell[] = [];
   readonly #triesByCell = new Map<PlacedCell, number>();
+  readonly #replacementsByCell = new Map<string, number>();
   /** The ids of the load beside the cells. */
   readonly #beside: FollowedId[] = [];
   readonly #wayMs: number;
@@ -74,7 +79,12 @@ export class Round {
 
     for (;;) {
       const batch = queue.take(bench.nowMs(), this.#cellMs);
-      if (batch === null) break;
+      if (batch === null) {
+        // A second hit may land long after its cell's turn.
+        await this.#untilSecondHits();
+        if (this.#replaceOverrun(queue)) continue;
+        break;
+      }
       if (batch.length === 0) {
         await bench.pause();
         continue;
@@ -83,10 +93,10 @@ export class Round {
       const sent = await this.#sendBatch(batch);
       const missed = batch.filter((_, index) => sent[index]?.followed.hitTimesMs.length === 0);
       for (const placed of missed) if (this.#mayTryAgain(placed)) queue.putBack(placed);
+      this.#replaceOverrun(queue);
       if (sent.some(({ hasBlocked }) => hasBlocked)) return { sent: this.#sent, left: queue.left, isBlocked: true };
     }
 
-    await this.#untilSecondHits();
     // The load makes its resubmits only when it is asked for a fresh id.
     if (this.#sent.some(({ followed }) => followed.outcome !== "ok")) await bench.submitAndWait();
     await this.#untilNoKeyIsIdle();
@@ -107,6 +117,24 @@ export class Round {
     return count < Math.min(tries.max, tries.usual / share ** 2);
   }
 
+  /** Gives another turn to each cell that has lost all its ids to the hits of others. Returns whether there was such a cell. */
+  #replaceOverrun(queue: CellQueue): boolean {
+    const overrun = this.#sent.filter(({ followed, isOverrun }) => followed.isOverrun && !isOverrun);
+    for (const sent of overrun) sent.isOverrun = true;
+
+    const leftCount = queue.left.length;
+    for (const sent of overrun) {
+      const key = keyOfCell(sent.cell);
+      const count = this.#replacementsByCell.get(key) ?? 0;
+      const intact = [...this.#sent.filter(({ isOverrun }) => !isOverrun), ...queue.left];
+      if (count >= maxReplacements || intact.some(({ cell }) => keyOfCell(cell) === key)) continue;
+
+      this.#replacementsByCell.set(key, count + 1);
+      queue.putBehindKills({ ...sent });
+    }
+    return queue.left.length > leftCount;
+  }
+
   async #sendBatch(batch: readonly PlacedCell[]): Promise<readonly SentCell[]> {
     const { bench } = this.options;
     const beganMs = bench.nowMs();
@@ -119,7 +147,7 @@ export class Round {
     for (const placed of batch) {
       if (isUnderLoad) await this.#addLoad();
       const followed = await bench.submit({ cell: placed.cell });
-      const cell = { ...placed, followed, bystanders: [], hasBlocked: false };
+      const cell = { ...placed, followed, bystanders: [], hasBlocked: false, isOverrun: false };
       followed.isStruck = batch.length > 1 && !isInTurn;
       sent.push(cell);
       if (isUnderLoad) await this.#addLoad();
@@ -250,7 +278,7 @@ export class Round {
   }
 }
 
-/** What the checker's verdicts make of a cell's id. Empty if a hit has not landed, or if the checker cannot tell. */
+/** What the checker's verdicts make of a cell's id. Empty if a hit has not landed, or if nobody can tell what it has done. */
 export function attemptOf(sent: SentCell, verdicts: IdVerdicts): readonly Attempt[] {
   const { cell, way, followed, bystanders, hasBlocked } = sent;
   const own = verdicts.get(String(followed.id));
@@ -267,6 +295,8 @@ export function attemptOf(sent: SentCell, verdicts: IdVerdicts): readonly Attemp
     return verdict === undefined || verdict === "undecided" ? [] : { id, symptom: verdict.symptom };
   });
   const [firstHarmed] = harmed;
+  if (sent.isOverrun && own === undefined && firstHarmed === undefined) return [];
+
   const isOfOthers = firstHarmed !== undefined && (own === undefined || hasBlocked);
   const ownIds = own === undefined ? [] : [followed.id];
 
