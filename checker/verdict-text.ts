@@ -56,10 +56,17 @@ function describeValidRun({ history, faults }: PackedRun, results: readonly Chec
   if (level !== undefined && workloads.length === 0)
     return `Valid: ${history.length} transactions on ${keys}${underFaults} satisfy ${level}.`;
 
-  const isFullyProved = results.every(({ proved }) => proved === undefined);
-  const claim = isFullyProved ? "are consistent" : "pass a check that is weaker than linearizability";
   const ofWorkloads = workloads.length === 0 ? "" : ` of the workloads ${workloads.join(", ")}`;
-  return `Valid: ${history.length} operations${ofWorkloads} on ${keys}${underFaults} ${claim}.`;
+  return `Valid: ${history.length} operations${ofWorkloads} on ${keys}${underFaults} ${claimOnOperations(results)}.`;
+}
+
+/** What valid results have shown about the operations of a history, as the predicate of a sentence. */
+function claimOnOperations(results: readonly CheckerResult[]): string {
+  if (results.some(({ judgesNoAnswers }) => judgesNoAnswers === true)) return "were only load, and were not judged";
+
+  // A checker sets `proved` only if it has shown less than linearizability.
+  const isFullyProved = results.every(({ proved }) => proved === undefined);
+  return isFullyProved ? "are consistent" : "pass a check that is weaker than linearizability";
 }
 
 /** Everything that a reader of the verdict should know, but that does not change it. */

@@ -108,9 +108,7 @@ function describeValid(verdict: Verdict): string {
   const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
   const underFaults = countPhrase("under", faults, "fault");
 
-  // A checker sets `proved` only if it has shown less than linearizability.
-  const isFullCheck = checkers.every(({ proved }) => proved === undefined);
-  const result = isFullCheck ? "are consistent" : "pass a check that is weaker than linearizability";
+  const result = claimOnOperations(checkers);
   if (workloads !== undefined) {
     const names = workloads.map(({ name }) => name).join(", ");
     // The messages of the single workloads would make the headline too long.
@@ -129,6 +127,14 @@ function describeValid(verdict: Verdict): string {
 
   const checkerMessages = checkers.flatMap(({ message }) => message ?? []);
   return [`${counts.operations} ${claim}.`, ...checkerMessages].join(" ");
+}
+
+function claimOnOperations(checkers: readonly CheckerResult[]): string {
+  if (checkers.some(({ judgesNoAnswers }) => judgesNoAnswers === true)) return "were only load, and were not judged";
+
+  // A checker sets `proved` only if it has shown less than linearizability.
+  const isFullCheck = checkers.every(({ proved }) => proved === undefined);
+  return isFullCheck ? "are consistent" : "pass a check that is weaker than linearizability";
 }
 
 /** A phrase such as " on 4 keys", with its leading space. A count of 0 gives the empty string. */

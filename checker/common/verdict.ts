@@ -418,6 +418,8 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly measures?: readonly Measure[];
   /** linearizability only: what a valid result has proved, if that is less than linearizability. */
   readonly proved?: string;
+  /** Set by a workload that only keeps the system busy, so that the verdict claims nothing about its operations. */
+  readonly judgesNoAnswers?: true;
   /** If a register is not linearizable: the weaker consistency models that the whole history is shown to satisfy. */
   readonly stillHolds?: readonly string[];
   /** linearizability and delivery only. */

@@ -15,7 +15,8 @@ export const notSimulatedChecker: Checker = {
   check: () => ({ valid: true, warnings: ["the models of objects were not tested, because they need real nodes"] }),
 };
 
-export function modelChecker(tallies: ReadonlyMap<ObjectModel, ModelTally>): Checker {
+/** With `judgesAlone`, the run's workload judges nothing, so the summary says what the models have judged. */
+export function modelChecker(tallies: ReadonlyMap<ObjectModel, ModelTally>, judgesAlone = false): Checker {
   return {
     name: checkerName,
     check(run) {
@@ -25,6 +26,7 @@ export function modelChecker(tallies: ReadonlyMap<ObjectModel, ModelTally>): Che
 
       return {
         ...resultOf(checkerName, violations, undefined, reasons),
+        ...(judgesAlone && { message: [...tallies].map(describeJudged).join(" ") }),
         warnings: [...tallies].flatMap(warningsOf),
         figures: [...tallies].flatMap(figuresOf),
       };
@@ -91,11 +93,17 @@ function* warningsAbout(tallied: Tallied): Generator<string> {
 
 const warningsOf = (tallied: Tallied): readonly string[] => [...warningsAbout(tallied)];
 
-function figuresOf([{ name }, { judged, unreliableAnswers, completeAudits }]: Tallied): readonly Figure[] {
+const judgedCountOf = ({ judged }: ModelTally): number => judged.values().reduce((sum, count) => sum + count, 0);
+
+const describeJudged = ([{ name }, tally]: Tallied): string =>
+  `The model ${name} has judged ${plural(judgedCountOf(tally), "answer")} of its own objects.`;
+
+function figuresOf([{ name }, tally]: Tallied): readonly Figure[] {
+  const { unreliableAnswers, completeAudits } = tally;
   return [
     {
       name: `answers judged by the model ${name}`,
-      value: [...judged.values()].reduce((sum, count) => sum + count, 0),
+      value: judgedCountOf(tally),
       ...(unreliableAnswers > 0 && { detail: `it did not rely on ${unreliableAnswers} more` }),
     },
     { name: `complete audits of the model ${name}`, value: completeAudits },

@@ -76,7 +76,7 @@ class ModelObserver implements Observer {
     private readonly run: RunContext,
   ) {
     const tallies = new Map(models.map((model) => [model, new ModelTally()]));
-    this.checker = modelChecker(tallies);
+    this.checker = modelChecker(tallies, run.test.workload.name === workloadName);
     this.awaits = models.flatMap(stallSubjectsOf);
     this.#serving = servingOf(run.test.system, run.cluster.nodes);
     this.#programs = [...tallies].flatMap(([model, tally]) => this.#createPrograms(model, tally));

@@ -3,7 +3,7 @@
 // A run needs a workload in order to see when the system serves again, and many faults need a steady stream of writes. So this
 // one sends the operations of the models to keys of its own. Its clients share those keys, so it judges no answer, and
 // follows each key's state only well enough to draw sensible inputs. The verdict rests on the objects of the observer.
-import type { Checker } from "../../checker/index.js";
+import { resultOf, type Checker } from "../../checker/index.js";
 import { nodeNames, type JsonValue } from "../../cluster/index.js";
 import { createRandom, orElse, type Random } from "../../common/index.js";
 import type { SystemWithParts } from "../../run/index.js";
@@ -17,7 +17,7 @@ export const workloadName = "models";
 
 const checker: Checker = {
   name: workloadName,
-  check: () => ({ valid: true, message: "Only the answers of the models' own objects are judged." }),
+  check: () => ({ ...resultOf(workloadName, []), judgesNoAnswers: true }),
 };
 
 /** Returns null if the operation does not suit the state. A mistake of the model shows on the observer's objects too. */

@@ -37,7 +37,7 @@ function delay(ms: number, signal: AbortSignal): Promise<void> {
 
 export function beginRun(
   changes: Partial<ObjectModel<List>> = {},
-  { onlyLeaderServes = false, electionTimeoutMs = 0, seed = 1, nodeCount = 3 } = {},
+  { onlyLeaderServes = false, electionTimeoutMs = 0, seed = 1, nodeCount = 3, workload = "register" } = {},
 ) {
   const nodes = nodeNames(nodeCount);
   const lists = new Map<JsonValue, number[]>();
@@ -95,7 +95,12 @@ export function beginRun(
   };
   const system = withObjectModels(described, [{ ...listModel, ...changes }]);
   const observer = observe({
-    test: { system, on: {}, plan: { seed, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
+    test: {
+      system,
+      on: {},
+      workload: { name: workload },
+      plan: { seed, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs },
+    },
     cluster: { nodes, clientAddress: (node: string) => node },
     runtime: { nowMs: () => performance.now(), delay },
     sharedStates: {

@@ -130,7 +130,7 @@ export async function runOnLogs({ flaws = {}, task, trials = [], seed = 1, model
   const plan = { seed, ...limits, ...(task && { experiments: { [kindName]: task } }) };
   const runtime = { nowMs: () => performance.now(), delay };
   const observer = observe({
-    test: { system: withObjectModels(described, [model]), on: {}, plan },
+    test: { system: withObjectModels(described, [model]), on: {}, workload: { name: "register" }, plan },
     cluster: { nodes, clientAddress: (name: string) => name },
     runtime,
     sharedStates: null,
