@@ -9,9 +9,11 @@
 //
 // A gRPC message has a prefix of five bytes: a flag for compression, and its length. Flow control allows each side to
 // send only as many bytes of DATA as the other side's window, both for each stream and for the whole connection.
+// oxlint-disable-next-line typescript/triple-slash-reference -- hpack.js brings no types.
+/// <reference path="../../../common/hpack.d.ts" />
 import type { Socket } from "node:net";
+import hpack from "hpack.js";
 import { openSocket, textOf, type Address } from "../../../cluster/index.js";
-import { decodeHeaders, encodeHeaders } from "./hpack.js";
 import { encode, Message, type Fields } from "./protobuf.js";
 
 const frame = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, window: 8, continuation: 9 } as const;
@@ -158,7 +160,7 @@ export class Channel {
   }
 
   #sendPreface(): void {
-    // A table size of 0 forbids the server to compress headers with a dynamic table, which hpack.ts lacks.
+    // A table size of 0 forbids the server to compress headers with a dynamic table, so most blocks need not be decoded.
     const settings = Buffer.alloc(2 * settingBytes);
     settings.writeUInt16BE(setting.tableSize, 0);
     settings.writeUInt16BE(setting.initialWindow, settingBytes);
@@ -370,6 +372,27 @@ export class Channel {
 
 const noBytes = Buffer.alloc(0);
 const emptyMessage = Buffer.alloc(messagePrefixBytes);
+
+const withoutTable = { table: { maxSize: 0 } };
+
+/** Plain literals cost the server the least time. */
+function encodeHeaders(headers: Readonly<Record<string, string>>): Buffer {
+  const compressor = hpack.compressor.create(withoutTable);
+  compressor.write(Object.entries(headers).map(([name, value]) => ({ name, value, neverIndex: true, huffman: false })));
+  return compressor.read();
+}
+
+/** Throws for a malformed block. */
+function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
+  const decompressor = hpack.decompressor.create(withoutTable);
+  decompressor.write(block);
+  decompressor.execute();
+
+  const headers = new Map<string, string>();
+  for (let field = decompressor.read(); field !== null; field = decompressor.read())
+    headers.set(field.name, field.value);
+  return headers;
+}
 
 function withPrefix(request: Fields): Buffer {
   const bytes = encode(request);

@@ -1,7 +1,7 @@
 // The frames of HTTP/2 (RFC 9113), and the compression of their headers (HPACK, RFC 7541).
 // The reference gives the library's types to each program that imports this file, whichever files it lists itself.
 // oxlint-disable-next-line typescript/triple-slash-reference
-/// <reference path="./hpack.d.ts" />
+/// <reference path="../../../../common/hpack.d.ts" />
 import hpack from "hpack.js";
 import { LostPlace } from "./protocol.js";
 

@@ -7,6 +7,11 @@ declare module "hpack.js" {
     read(): { readonly name: string; readonly value: string } | null;
   }
 
+  interface Compressor {
+    write(fields: readonly { name: string; value: string; neverIndex: boolean; huffman: boolean }[]): void;
+    read(): Buffer;
+  }
+
   interface Encoder {
     encodeBits(bits: number, count: number): void;
     /** Fills the rest of the present byte, and further ones if the number needs them. */
@@ -16,6 +21,7 @@ declare module "hpack.js" {
   }
 
   const hpack: {
+    readonly compressor: { create(options: { table: { maxSize: number } }): Compressor };
     readonly decompressor: { create(options: { table: { maxSize: number } }): Decompressor };
     readonly encoder: { create(): Encoder };
   };
