@@ -9,7 +9,7 @@ export { probePackets } from "./packet-probe.js";
 export { findingOf, probeDocker, probeEngine, type Finding } from "./probe.js";
 
 // What `docker/compose/` builds on.
-export { packArchive, readArchive, unpackArchive } from "./archive.js";
+export { packArchive, readArchive, unpackArchive, type ArchiveEntry } from "./archive.js";
 export { lendBootRights } from "./boot-rights.js";
 export { bootReportsInside, bootVolumes, enterBoot, joinBoot } from "./container-machines.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";

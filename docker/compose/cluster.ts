@@ -277,6 +277,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       images,
       filled,
       withWrappers,
+      trust: this.#trust,
       member: (node) => this.member(node),
       startInTurn: (node, start) => this.startInTurn(node, start),
     });
@@ -287,6 +288,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       ...run,
       project,
       derived,
+      trust: this.#trust,
       directory,
       bootTimeoutMs,
       signal,

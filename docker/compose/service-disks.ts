@@ -79,7 +79,7 @@ function withPaths<File extends DiskFile | DamagedFile>(file: File, convert: (pa
 }
 
 /** Resolves the symbolic links in an absolute path of a container, which need not run. */
-async function realPathIn(container: Docker.Container, path: string): Promise<string> {
+export async function realPathIn(container: Docker.Container, path: string): Promise<string> {
   let real = "/";
   for (const name of path.split("/").filter((part) => part !== "")) {
     const next = posix.join(real, name);

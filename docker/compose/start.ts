@@ -22,6 +22,7 @@ import { allAwaited, keyOf, nextWave } from "./file/order.js";
 import { maxQuotedLines, type Project } from "./file/project.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 import { isSealed } from "./seal/filter-entry.js";
+import type { Trust } from "./trust/trust.js";
 
 export interface StartOptions extends RunInEngine {
   readonly project: Project;
@@ -31,6 +32,7 @@ export interface StartOptions extends RunInEngine {
   readonly alreadyStarted?: readonly string[];
   /** The run's directory. */
   readonly directory: string;
+  readonly trust: Pick<Trust, "needsInstall" | "install">;
   readonly bootTimeoutMs: number;
   readonly signal: AbortSignal;
   /** Shows a line about the progress to the user. */
@@ -96,7 +98,7 @@ async function startInOrder(start: StartOptions): Promise<void> {
       isFilterService(derived.services[name]) ? "filters" : "services",
     );
     if (filters.length > 0) await startFilters(start, filters);
-    if (services.length > 0) await composeUp(start, services);
+    if (services.length > 0) await startServices(start, services);
     for (const name of wave) started.add(name);
 
     const found = await containersOf(start);
@@ -123,9 +125,19 @@ async function startFilters(start: StartOptions, filters: readonly string[]): Pr
   await Promise.all(awaited.map(async (found) => start.onSealed(found.name, await waitUntil(start, found, "ready"))));
 }
 
-async function composeUp(start: StartOptions, services: readonly string[]): Promise<void> {
+async function startServices(start: StartOptions, names: readonly string[]): Promise<void> {
+  const { docker, derived, trust } = start;
+  const services = names.map((name) => derived.services[name] ?? {});
+  if (services.some((service) => trust.needsInstall(service))) {
+    await composeUp(start, names, "--no-start");
+    await allOrFirstError(services.map((service) => trust.install(docker, service)));
+  }
+  await composeUp(start, names);
+}
+
+async function composeUp(start: StartOptions, services: readonly string[], mode = "--detach"): Promise<void> {
   const { project, derived, directory, signal, onProgress } = start;
-  const args = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
+  const args = ["up", mode, "--no-build", "--no-recreate", "--no-deps", ...services];
   const { isOk, errors } = await project.call(args, derived, { signal, onProgress });
   appendFileSync(join(directory, "compose.log"), maskedLines(Buffer.from(`${errors.join("\n")}\n`)));
   signal.throwIfAborted();

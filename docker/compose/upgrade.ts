@@ -35,7 +35,7 @@ const withImage = (service: Service, image: string): Service => ({
   deploy: without(service.deploy ?? {}, "restart_policy"),
 });
 
-interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
+interface UpgradeContext extends Pick<StartOptions, "docker" | "project" | "trust"> {
   readonly images: Pick<Images, "pull">;
   /** The project of the run, with its private copies of folders (copies.ts), but without wrappers. */
   readonly filled: Model;
@@ -97,7 +97,7 @@ export class ServiceVersions extends RealVersions {
   }
 
   protected override async start(node: NodeName, image: string): Promise<void> {
-    const { docker, project, member, startInTurn } = requireBooted(this.#context, "images");
+    const { docker, project, trust, member, startInTurn } = requireBooted(this.#context, "images");
     const { model } = requireBooted(
       [...this.#steps.values()].find((step) => step.image === image),
       image,
@@ -107,6 +107,8 @@ export class ServiceVersions extends RealVersions {
       const args = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
       const { isOk, errors } = await project.call(args, model);
       if (!isOk) throw new ClusterError(`Docker Compose could not replace ${node}: ${errors.at(-1)}`);
+
+      await trust.install(docker, model.services[node] ?? {});
       return inspectContainer(
         docker.getContainer(requireBooted(model.services[node]?.container_name, `a name for ${node}`)),
         node,

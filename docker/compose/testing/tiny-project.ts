@@ -16,11 +16,12 @@ export async function describeWithCompose(name: string, define: () => unknown): 
   describeUnless(missing, name, define);
 }
 
-/** An image with this machine's Node.js and `sh`. */
-export async function nodeImage(): Promise<string> {
+/** An image with this machine's Node.js and `sh`, and with its files and programs in `more`. */
+export async function nodeImage(more: readonly string[] = []): Promise<string> {
   const docker = connectEngine();
   const labels = imageLabelsOf(newIdentity("tests"));
-  return new Images(docker, await readEngine(docker), labels, null, new AbortController().signal).hostBase();
+  const images = new Images(docker, await readEngine(docker), labels, null, new AbortController().signal);
+  return images.fromHost("base", more);
 }
 
 /** Returns the path of the file. `more` adds fields at its top. */

@@ -3,18 +3,30 @@ import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 import { expect, test } from "vitest";
 import { additionsFor } from "./additions.js";
+import type { Bundles } from "./bundles.js";
 import { certificatesInStore, storeOf } from "./java-store.js";
 
 const [authority = "", own = "", other = ""] = rootCertificates;
 
-function additionsOf(files: Record<string, string | Buffer>, variables: Record<string, string | null> = {}) {
+function additionsOf(
+  files: Record<string, string | Buffer>,
+  variables: Record<string, string | null> = {},
+  more: Partial<Bundles> = {},
+) {
   const { files: added, environment } = additionsFor(
     {
       files: new Map(Object.entries(files).map(([path, content]) => [path, Buffer.from(content)])),
       ofVariables: new Map(
-        Object.entries(variables).map(([name, text]) => [name, text === null ? null : Buffer.from(text)]),
+        Object.entries(variables).map(([name, text]) => [
+          name,
+          text === null ? null : { path: `/${name}`, content: Buffer.from(text) },
+        ]),
       ),
+      anchors: [],
+      anchorList: null,
+      ownFiles: new Map(),
       javaPassword: "changeit",
+      ...more,
     },
     authority,
   );
@@ -34,6 +46,17 @@ test("the user's own bundle stays trusted, and one that does not exist yet keeps
 
   expect(textOf("NODE_EXTRA_CA_CERTS")).toBe(`${own}\n${authority}`);
   expect(Object.keys(environment)).toEqual(["NODE_EXTRA_CA_CERTS"]);
+});
+
+test("the variables name the system's bundle, which a service may rebuild when it starts", () => {
+  const systemBundle = "/etc/ssl/certs/ca-certificates.crt";
+  const ofVariables = new Map([["REQUESTS_CA_BUNDLE", { path: systemBundle, content: Buffer.from(own) }]]);
+
+  const files = { [systemBundle]: own, "/certifi/cacert.pem": other };
+  const { environment, textOf } = additionsOf(files, {}, { systemBundle, ofVariables });
+
+  expect(environment).toEqual({ SSL_CERT_FILE: systemBundle, NODE_EXTRA_CA_CERTS: expect.any(String) as unknown });
+  expect(textOf("SSL_CERT_FILE")).toBe([own, other, authority].join("\n"));
 });
 
 test("no private key is copied, and no source of a program is changed", () => {

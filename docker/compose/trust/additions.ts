@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 import { rootCertificates } from "node:tls";
 import { authorityInside } from "../../../extensions/applications/outside-service/played-hosts.js";
-import type { Bundles } from "./bundles.js";
+import { anchorName, type Bundles } from "./bundles.js";
 import { certificatesInStore, storeOf } from "./java-store.js";
 
 export interface Additions {
@@ -33,8 +33,10 @@ const isPem = (content: Buffer): boolean => content.toString("latin1").trimEnd()
 /** JKS begins with the bytes FE ED, and PKCS #12 with a sequence. */
 const isJavaStore = ([first]: Buffer): boolean => first === 0xfe || first === 0x30;
 
-export function additionsFor({ files: found, ofVariables, javaPassword }: Bundles, authority: string): Additions {
-  const files = new Map<string, Buffer | string>([[authorityInside, authority]]);
+export function additionsFor(bundles: Bundles, authority: string): Additions {
+  const { files: found, systemBundle, ofVariables, anchors, anchorList, javaPassword } = bundles;
+  const files = new Map<string, Buffer | string>([authorityInside, ...anchors].map((path) => [path, authority]));
+  if (anchorList !== null) files.set(anchorList.path, `${anchorList.content.toString()}\n${anchorName}\n`);
   for (const [path, content] of found) {
     const extended = withAuthority(content, authority, javaPassword);
     if (extended !== null) files.set(path, extended);
@@ -47,13 +49,21 @@ export function additionsFor({ files: found, ofVariables, javaPassword }: Bundle
     ["NODE_EXTRA_CA_CERTS", []],
     ["SSL_CERT_FILE", trusted.size > 0 ? [...trusted] : rootCertificates],
   ]);
-  const stated = ofVariables.entries().map(([name, content]) => [name, content && certificatesInPem(content)] as const);
+  // A variable that names an extended bundle keeps its value, because the service may rebuild that file when it starts. A file
+  // that the service only makes then cannot be extended, and must not be replaced.
+  const stated = ofVariables
+    .entries()
+    .map(
+      ([name, file]) => [name, file === null || files.has(file.path) ? null : certificatesInPem(file.content)] as const,
+    );
 
   const environment: Record<string, string> = {};
   for (const [variable, certificates] of new Map([...defaults, ...stated])) {
-    // A file that the service only makes when it starts cannot be extended, and must not be replaced.
     if (certificates === null) continue;
-    const path = `${folderInside}/${variable}.pem`;
+
+    // The default names the system's bundle, so that the authorities which a service installs at its start count too.
+    const isOfSystem = variable === "SSL_CERT_FILE" && !ofVariables.has(variable) && files.has(systemBundle ?? "");
+    const path = (isOfSystem ? systemBundle : undefined) ?? `${folderInside}/${variable}.pem`;
     files.set(path, [...certificates, authority].join("\n"));
     environment[variable] = path;
   }

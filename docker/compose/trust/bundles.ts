@@ -8,22 +8,43 @@ import { posix } from "node:path";
 import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type Docker from "dockerode";
-import { allOrFirstError } from "../../../common/index.js";
+import { allOrFirstError, isWithin } from "../../../common/index.js";
 import { ClusterError } from "../../../cluster/index.js";
 import { callEngine, inspectContainer, labelsOf, readArchive } from "../../index.js";
 import { shortNameOf } from "../file/derive.js";
 import { unescapeDollars, without, type Model, type Mount, type Service } from "../file/model.js";
 import { maxQuotedLines } from "../file/project.js";
+import { realPathIn } from "../service-disks.js";
 import type { StartOptions } from "../start.js";
 import { defaultStorePassword } from "./java-store.js";
 
 export type SearchOptions = Pick<StartOptions, "docker" | "identity" | "project" | "signal" | "onProgress">;
 
+export interface FoundFile {
+  /** The path has no links. */
+  readonly path: string;
+  readonly content: Buffer;
+}
+
+export interface Access {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+}
+
 export interface Bundles {
   /** The content of each file that may be a bundle, by its path without links. */
   readonly files: ReadonlyMap<string, Buffer>;
-  /** For each of `bundleVariables` that the service or its image sets, the content of that file, or null if there is none. */
-  readonly ofVariables: ReadonlyMap<string, Buffer | null>;
+  /** The one among `files` that the operating system keeps. */
+  readonly systemBundle?: string | undefined;
+  /** For each of `bundleVariables` that the service or its image sets, that file, or null if there is none. */
+  readonly ofVariables: ReadonlyMap<string, FoundFile | null>;
+  /** The paths at which a new authority becomes a part of each system bundle that the container builds from then on. */
+  readonly anchors: readonly string[];
+  /** The file in which Debian and Alpine list the anchors that count. */
+  readonly anchorList: FoundFile | null;
+  /** The files and anchors that belong to the container alone and can be written, with the access that they must keep. */
+  readonly ownFiles: ReadonlyMap<string, Access>;
   readonly javaPassword: string;
 }
 
@@ -44,6 +65,17 @@ const namePatterns = ["cacert", "ca[-_]cert", "ca[-_]bundle"].flatMap((name) =>
   ["pem", "crt", "txt"].map((suffix) => `*${name}*.${suffix}`),
 );
 const systemBundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
+/**
+ * `update-ca-certificates` and `update-ca-trust` build the system's bundle from these folders. Each system has a further one for its
+ * administrator, but that is where users mount their own authorities.
+ */
+const anchorFolders = [
+  "/usr/share/ca-certificates",
+  "/usr/share/pki/ca-trust-source/anchors",
+  "/usr/share/pki/trust/anchors",
+];
+const anchorListPath = "/etc/ca-certificates.conf";
+export const anchorName = "minos-test-run.crt";
 const maxFileBytes = 4 * 2 ** 20;
 const maxFiles = 100;
 const searchTimeoutMs = 120_000;
@@ -117,29 +149,68 @@ async function bundlesIn(
   service: Service,
   signal: AbortSignal,
 ): Promise<Bundles> {
-  const { Config } = await inspectContainer(container, name);
+  const { Config, Mounts } = await inspectContainer(container, name);
   const environment = new Map(Config.Env.map((entry) => entry.split(/=(.*)/s, 2) as [string, string]));
-  const read = (path: string) => readFile(container, posix.resolve("/", Config.WorkingDir, path));
+  const foundPaths = await search(container, signal);
+
+  const isOwn = await ownershipIn(container, service, Mounts);
+  const ownFiles = new Map<string, Access>();
+  const read = async (path: string): Promise<FoundFile | null> => {
+    const file = await readFile(container, posix.resolve("/", Config.WorkingDir, path));
+    if (file !== null && isOwn(file.path)) ownFiles.set(file.path, { mode: file.mode, uid: file.uid, gid: file.gid });
+    return file;
+  };
 
   const words = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(unescapeDollars);
   const settings = [...environment.values(), ...words].join(" ");
   const javaProperty = (property: string) => new RegExp(`-Djavax\\.net\\.ssl\\.${property}=(\\S+)`).exec(settings)?.[1];
 
   const files = new Map<string, Buffer>();
-  const paths = new Set(
-    [...systemBundles, javaProperty("trustStore") ?? [], ...(await search(container, signal))].flat(),
-  );
+  let systemBundle: string | undefined;
+  const paths = new Set([...systemBundles, javaProperty("trustStore") ?? [], ...foundPaths].flat());
   for (const path of paths.values().take(maxFiles)) {
     const file = await read(path);
     if (file !== null) files.set(file.path, file.content);
+    if (systemBundles.includes(path)) systemBundle ??= file?.path;
   }
 
-  const ofVariables = new Map<string, Buffer | null>();
+  const ofVariables = new Map<string, FoundFile | null>();
   for (const variable of bundleVariables) {
     const path = environment.get(variable) ?? "";
-    if (path !== "") ofVariables.set(variable, (await read(path))?.content ?? null);
+    if (path !== "") ofVariables.set(variable, await read(path));
   }
-  return { files, ofVariables, javaPassword: javaProperty("trustStorePassword") ?? defaultStorePassword };
+
+  const folders = await Promise.all(anchorFolders.map((folder) => realPathIn(container, folder).catch(() => [])));
+  const anchors = folders
+    .flat()
+    .map((folder) => posix.join(folder, anchorName))
+    .filter(isOwn);
+  for (const anchor of anchors) ownFiles.set(anchor, { mode: 0o644, uid: 0, gid: 0 });
+
+  const anchorList = anchors.length === 0 ? null : await read(anchorListPath);
+  const javaPassword = javaProperty("trustStorePassword") ?? defaultStorePassword;
+  return { files, systemBundle, ofVariables, anchors, anchorList, ownFiles, javaPassword };
+}
+
+/**
+ * Returns whether a path without links lies in the container's own writable layer. A write to any other path could reach a folder
+ * of this machine, such as its own /etc/ssl/certs. The engine follows links when it mounts, so the mounts are resolved too.
+ */
+async function ownershipIn(
+  container: Docker.Container,
+  service: Service,
+  mounts: Docker.ContainerInspectInfo["Mounts"],
+): Promise<(path: string) => boolean> {
+  // The search has not seen the mounts that come from another container.
+  if (service["read_only"] === true || service["volumes_from"] !== undefined) return () => false;
+
+  const inMemory = [service["tmpfs"] ?? []].flat().map((entry) => entry.replace(/:.*/, ""));
+  const realTargets = await Promise.all([
+    // A mount whose place is unknown may be anywhere.
+    ...mounts.map(({ Destination }) => realPathIn(container, Destination).catch(() => "/")),
+    ...inMemory.map((target) => realPathIn(container, target).catch(() => target)),
+  ]);
+  return (path) => !realTargets.some((target) => isWithin(path, target));
 }
 
 async function search(container: Docker.Container, signal: AbortSignal): Promise<readonly string[]> {
@@ -163,7 +234,7 @@ interface PathStat {
 }
 
 /** Returns null unless the path leads to a regular file that is not too large. */
-async function readFile(container: Docker.Container, path: string): Promise<{ path: string; content: Buffer } | null> {
+async function readFile(container: Docker.Container, path: string): Promise<(FoundFile & Access) | null> {
   const answer = (await container.infoArchive({ path }).catch(() => null)) as IncomingMessage | null;
   const header = answer?.resume().headers["x-docker-container-path-stat"];
   if (typeof header !== "string") return null;
@@ -176,5 +247,5 @@ async function readFile(container: Docker.Container, path: string): Promise<{ pa
   const [file] = await callEngine(`read ${path}`, async () =>
     readArchive((await container.getArchive({ path })) as Readable),
   );
-  return file === undefined ? null : { path, content: file.content };
+  return file === undefined ? null : { ...file, path: await realPathIn(container, path) };
 }

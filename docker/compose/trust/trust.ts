@@ -4,6 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { processFolder, requireBooted } from "../../../cluster/index.js";
+import { callEngine, packArchive, type ArchiveEntry } from "../../index.js";
 import { escapeDollars, hasOwnNetwork, namespaceOwnerOf, type Model, type Mount, type Service } from "../file/model.js";
 import type { Project } from "../file/project.js";
 import { additionsFor, type Additions } from "./additions.js";
@@ -11,6 +12,19 @@ import { findBundles, type Bundles, type SearchOptions } from "./bundles.js";
 
 /** All runs of a project have the same images and files, so only the first one searches. */
 const searched = new WeakMap<Project, Map<string, Bundles>>();
+
+/** Services with one image have the same bundles if they are alike in these fields. */
+const searchedFields = [
+  "volumes",
+  "volumes_from",
+  "tmpfs",
+  "read_only",
+  "secrets",
+  "configs",
+  "environment",
+  "entrypoint",
+  "command",
+];
 
 /** The services whose connections to the played hosts lead to Minos. */
 function trustingServices({ model, roles }: Project): readonly string[] {
@@ -27,16 +41,21 @@ const prefixOfFolders = (): string => join(processFolder(), "trust-");
 export const writableMountsOf = ({ Mounts }: Pick<Docker.ContainerInspectInfo, "Mounts">) =>
   Mounts.filter(({ RW, Source }) => RW && !Source.startsWith(prefixOfFolders()));
 
+/** An upgrade gives a service another container, with the bundles of another image. */
+const keyOfContainer = ({ container_name: name, image }: Service): string => `${name} ${image}`;
+
 export class Trust {
   #folder: string | null = null;
+  /** The files that `install` writes into each container. */
+  readonly #written = new Map<string, readonly ArchiveEntry[]>();
 
-  /** Returns the derived project in which the services trust `authority`. Rejects with ClusterError. */
+  /** Returns the derived project whose services trust `authority` once they have passed `install`. Rejects with ClusterError. */
   async apply(model: Model, authority: string, options: SearchOptions): Promise<Model> {
     const { project } = options;
     const known = searched.getOrInsert(project, new Map());
     const keyOf = (name: string): string => {
-      const { volumes, secrets, configs, environment, entrypoint, command } = project.model.services[name] ?? {};
-      return JSON.stringify([model.services[name]?.image, volumes, secrets, configs, environment, entrypoint, command]);
+      const service = project.model.services[name] ?? {};
+      return JSON.stringify([model.services[name]?.image, ...searchedFields.map((field) => service[field])]);
     };
 
     const names = trustingServices(project);
@@ -46,14 +65,39 @@ export class Trust {
 
     const services = { ...model.services };
     for (const name of names) {
-      const additions = additionsFor(requireBooted(known.get(keyOf(name)), "bundles"), authority);
-      services[name] = this.#withAdditions(services[name] ?? {}, additions);
+      const bundles = requireBooted(known.get(keyOf(name)), "bundles");
+      services[name] = this.#withAdditions(services[name] ?? {}, additionsFor(bundles, authority), bundles);
     }
     return { ...model, services };
   }
 
-  #withAdditions(service: Service, { files, environment }: Additions): Service {
-    const mounts = [...files].map(([path, content]) => this.#mountOf(path, content));
+  /** Whether the container of a service must pass `install` between its creation and its start. */
+  needsInstall(service: Service): boolean {
+    return this.#written.has(keyOfContainer(service));
+  }
+
+  /** Rejects with ClusterError. */
+  async install(docker: Docker, service: Service): Promise<void> {
+    const entries = this.#written.get(keyOfContainer(service));
+    if (entries === undefined) return;
+
+    const archive = await packArchive(entries);
+    const container = docker.getContainer(requireBooted(service.container_name, "a container"));
+    await callEngine(`write the CA bundles of ${container.id}`, (abortSignal) =>
+      container.putArchive(archive, { path: "/", abortSignal }),
+    );
+  }
+
+  #withAdditions(service: Service, { files, environment }: Additions, { ownFiles }: Bundles): Service {
+    const mounts: Mount[] = [];
+    const entries: ArchiveEntry[] = [];
+    for (const [path, content] of files) {
+      const access = ownFiles.get(path);
+      if (access === undefined) mounts.push(this.#mountOf(path, content));
+      else entries.push({ ...access, path: path.slice(1), content: Buffer.from(content) });
+    }
+    if (entries.length > 0) this.#written.set(keyOfContainer(service), entries);
+
     // The user may have mounted a bundle as a single file, and a path can have only one mount.
     const isKept = ({ target }: { readonly target?: string }) => mounts.every((mount) => mount.target !== target);
     const keptOf = (field: string) => ((service[field] ?? []) as readonly Mount[]).filter(isKept);
