@@ -4,6 +4,8 @@ import { afterEach, expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
 import { masked, redacted } from "../../../history/index.js";
 import { buildInputsOf } from "./build-inputs.js";
+import { learnSecretsOf } from "./inputs.js";
+import type { Project } from "./project.js";
 import { referencedFilesOf } from "./referenced-files.js";
 import { hideVariables } from "./secrets.js";
 import { forgetSecrets } from "../../../history/testing/forget-secrets.js";
@@ -74,4 +76,19 @@ test("a run masks declared secrets and the values of an env_file in its logs, bu
 
   expect(redacted(line)).toBe("samphire *** *** ***");
   expect(masked(line)).toBe("samphire bergamot robinia ***");
+});
+
+test("a host that Minos plays stays readable, although a variable holds it", () => {
+  const { cwd } = folderWith({ "compose.yml": "# smtp.played.example smtp.other.example" });
+  const environment = { SMTP_HOST: "smtp.played.example", BACKUP_HOST: "smtp.other.example" };
+  const project = {
+    files: [join(cwd, "compose.yml")],
+    model: { name: "shop", services: { mailer: { environment } } },
+    copies: {},
+    roles: { outside: { played: [{ hostname: environment.SMTP_HOST }] } },
+  };
+
+  learnSecretsOf(project as unknown as Project, {});
+
+  expect(redacted("smtp.played.example and smtp.other.example")).toBe("smtp.played.example and ***");
 });

@@ -63,7 +63,7 @@ export function referencesOf(namedFiles: readonly string[], settings: Readonly<R
 
 /** Registers the secrets of a project and of its client's command, before a run or a boot writes any file. */
 export function learnSecretsOf(project: Project, settings: Readonly<Record<string, string>>, client = ""): void {
-  const { files, model, copies } = project;
+  const { files, model, copies, roles } = project;
   const folder = dirname(resolve(files[0] ?? ""));
   const variables = { ...variablesIn(folder), ...settings };
   const { definitions, envFiles, secretFiles } = referencedFilesOf(files, variables, () => true);
@@ -72,6 +72,10 @@ export function learnSecretsOf(project: Project, settings: Readonly<Record<strin
   const declared = [...definitions, resolve(folder, ".env"), ...envFiles.keys(), ...secretFiles];
   const readable = [...mountedPathsOf(model), ...Object.values(copies), ...builds.map(({ path }) => path)];
   withholdProjectSecrets([client], [...declared, ...readable]);
+
+  // Messages and routes name the hosts that Minos plays, and a variable often holds one of them.
+  const text = files.map((file) => readText(file)).join("\n");
+  for (const { hostname } of roles.outside.played) if (text.includes(hostname)) keepReadable(hostname);
   hideVariables(files, model, settings);
   withholdGivenValues(model);
 }
