@@ -1,10 +1,11 @@
 // A smoke test finds each mistake in a description and gives advice.
 import { expect, test } from "vitest";
-import type { Violation } from "../../checker/index.js";
+import { resultOf, unknownReason, type Violation } from "../../checker/index.js";
 import { nodeNames, type GroupStatus, type NodeName, type NodeStatus, type StatusSample } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue, Outcome } from "../../history/index.js";
 // One test needs the advice for a compose file.
 import "../../docker/compose/extension.js";
+import { firstIdCause } from "../../extensions/applications/causes.js";
 import { moduleAdvice, sourceOf } from "../../plan/index.js";
 import { findingsOf, type SmokeTest } from "./findings.js";
 
@@ -388,4 +389,18 @@ test("replicas that differ are not blamed on a status that shows no flaw", () =>
   const divergence = { ...crash, class: "replica divergence", checker: "agreement" };
 
   expect(findingsWith({ verdict: { violations: [divergence], unknown: [] } })).toMatchObject([{ kind: "risky" }]);
+});
+
+test("a refused provider is named beside the mistake that it causes", () => {
+  const warnings = ["Minos refused connections to pay.example:443; add it to outside"];
+  const verdict = {
+    violations: [],
+    unknown: [unknownReason(firstIdCause.name, "no call was seen")],
+    checkers: [{ ...resultOf("refused-connections", []), warnings, warnsOfSetup: true as const }],
+  };
+
+  expect(tried({ verdict })).toEqual([
+    "wrong: no call was seen",
+    "missing: Minos refused connections to pay.example:443",
+  ]);
 });

@@ -105,9 +105,10 @@ export function findingsOf(smokeTest: SmokeTest, further: readonly Finding[] = [
 
 function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
   const { events, verdict } = smokeTest;
-  // The other findings may only be consequences of this one.
+  const ofSetup = setupWarningsOf({ checkers: verdict.checkers ?? [] }).map(findingOfWarning);
+  // The other findings may only be consequences of a mistake. But the set-up may be its cause, as with a provider that is not reached.
   const mistake = verdict.unknown.find((reason) => rowOfCause(causeOf(reason)).isMistakeInDescription === true);
-  if (mistake !== undefined) return [misleading(mistake.message, adviceOf(mistake))];
+  if (mistake !== undefined) return [misleading(mistake.message, adviceOf(mistake)), ...ofSetup];
 
   const trialEndsNs = runnerEvents(events, "trial-end").map(({ time }) => time);
   const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events), trialEndsNs };
@@ -120,7 +121,7 @@ function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
     ...exitFindings(observed),
     ...recoveryFindings(observed),
     ...timingFindings(observed),
-    ...setupWarningsOf({ checkers: verdict.checkers ?? [] }).map(findingOfWarning),
+    ...ofSetup,
   ];
 }
 

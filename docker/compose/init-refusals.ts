@@ -27,17 +27,19 @@ export class RefusedProviders {
     }
   }
 
-  /** Nobody knows yet which service takes requests, so each gets an id, and most of these submits fail. */
-  async submitTo(services: readonly NodeName[], clients: Pick<Clients, "connect">): Promise<void> {
+  /** Nobody knows yet which service takes requests, so each gets an id. Returns those that have accepted theirs. */
+  async submitTo(services: readonly NodeName[], clients: Pick<Clients, "connect">): Promise<readonly NodeName[]> {
     this.#hasSubmitted = true;
-    const submit = async (service: NodeName, index: number): Promise<void> => {
+    const submit = async (service: NodeName, index: number): Promise<boolean> => {
       const client = await clients.connect(service);
       const invocation = { function: "submit", key: "k0", input: effectIds.min + index, timeoutMs: submitTimeoutMs };
-      await client
+      const { outcome } = await client
         .invoke(invocation, { called: () => undefined, returned: () => undefined })
         .finally(() => client.close());
+      return outcome === "ok";
     };
-    await Promise.allSettled(services.map(submit));
+    const accepted = await Promise.all(services.map((service, index) => submit(service, index).catch(() => false)));
+    return services.filter((_, index) => accepted[index]);
   }
 
   /** The hosts that the application has dialled because of an id. */

@@ -23,7 +23,7 @@ import { extensionOf } from "./file/extension.js";
 import { mocksAmong } from "./file/guess.js";
 import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
-import { describeProviders, overridesOf, providerVariablesOf } from "./file/providers.js";
+import { canBeLed, describeProviders, overridesOf, providerVariablesOf } from "./file/providers.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import type { Roles } from "./file/roles.js";
 import { learnSecretsOf } from "./file/inputs.js";
@@ -35,6 +35,11 @@ const watchMs = 10_000;
 
 const commentOnOverrides = `# Minos plays your provider, and counts each call that names an id as an effect of that id.
 # Remove a variable that names something else.`;
+
+const linesOnUnseenProviders = [
+  "provider An SDK dials its built-in address only when it has work. Once your",
+  "         client works, `minos check-system` names each such host.",
+];
 
 interface RolesOptions extends ComposeOptions {
   readonly recoveryBound?: string | undefined;
@@ -72,8 +77,8 @@ export async function writeRoles(
     : [];
   const leftToUser = [...toAdd, ...describeProviders(providers), ...boundLines];
 
-  const overridden = hasStatedRoles || !testsEffects ? [] : providers.filter((provider) => provider.outside === null);
-  const refused = new RefusedProviders(overridden.map(({ host }) => host));
+  const led = hasStatedRoles || !testsEffects ? [] : providers.filter(canBeLed);
+  const refused = new RefusedProviders(led.map(({ host }) => host));
   const watch = (watched: DescribedClient) =>
     observe(project, watched, refused, progress).catch((error: unknown) => {
       if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
@@ -107,14 +112,15 @@ export async function writeRoles(
   const needsMocks = testsEffects && outside === undefined;
   const mocks = needsMocks ? mocksAmong(project.model, leftAloneBy(roles), observations) : [];
   const played = needsMocks ? refused.providers : [];
-  const overrides = overridesOf(overridden);
+  const overrides = overridesOf(led);
   const ofProviders = overrides === "" ? "" : `\n${commentOnOverrides}\n${overrides}`;
 
   const isNew = !existsSync(path);
-  const isComplete = add(rolesFileText(roles, observations, recoveryBound, [...mocks, ...played]) + ofProviders);
+  const entries = new Set([...mocks, ...played, ...led.flatMap((provider) => provider.outside ?? [])]);
+  const isComplete = add(rolesFileText(roles, observations, recoveryBound, [...entries]) + ofProviders);
 
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
-  const providerLines = describeProviders(providers, overrides !== "" && isComplete);
+  const providerLines = describeProviders(providers, led.length > 0 && isComplete);
   const written = isNew ? `wrote    ${path}` : `added    the roles to ${path}`;
   return [
     ...describeRoles(roles),
@@ -122,6 +128,7 @@ export async function writeRoles(
     ...mockLines,
     ...refused.describe(played),
     ...providerLines,
+    ...(testsEffects && !submits(described) ? linesOnUnseenProviders : []),
     ...boundLines,
     written,
   ];
@@ -179,7 +186,7 @@ async function observe(
 
   const bootAndObserve = async (): Promise<ObservedServices> => {
     await cluster.boot(signal);
-    if (submits(client) && cluster.clients) await refused.submitTo(nodes, cluster.clients);
+    const accepting = submits(client) && cluster.clients ? await refused.submitTo(nodes, cluster.clients) : [];
     await elapse(watchMs, null, { signal }).catch(() => Promise.reject(new BootInterrupted()));
     const { started } = await cluster.running.promise;
     const stateOf = (name: string) =>
@@ -187,7 +194,8 @@ async function observe(
         // The addresses of a service are those of its filter.
         .then((state) => ({ ...state, NetworkSettings: (started.filters.get(name) ?? state).NetworkSettings }));
     const states = await Promise.all(nodes.map(async (name) => [name, await stateOf(name)] as const));
-    return observationsOf(Object.fromEntries(states), (await cluster.clients?.serving?.(nodes)) ?? []);
+    const serving = (await cluster.clients?.serving?.(nodes)) ?? [];
+    return observationsOf(Object.fromEntries(states), [...accepting, ...serving]);
   };
 
   let observations: ObservedServices;

@@ -1,12 +1,12 @@
 // What the user learns when a system that has just started does not serve its client.
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { nodeName, type SystemFailed } from "../../index.js";
+import { nodeName, nodeNames, type SystemFailed } from "../../index.js";
 import { inVirtualTime } from "../../../test/testing/clock.js";
 import { temporaryFolder } from "../../../test/testing/minos.js";
 import { CommandClients } from "./clients.js";
 import { systemOfClient } from "./system.js";
-import { described, scripted } from "./testing/scripted.js";
+import { clientsOf, described, scripted } from "./testing/scripted.js";
 
 const services = { "app-1": "app", "app-2": "app", db: "db" };
 
@@ -49,3 +49,17 @@ test.each([[["db"]], [["db", "app-1"]]])(
     });
   },
 );
+
+test.each([
+  ["at no node if its open succeeds everywhere", "", []],
+  ["where its open succeeds, if that fails elsewhere", "n2", ["n1"]],
+])("a client without a read counts as served %s", async (_, refusing, expected) => {
+  const { clients } = clientsOf(
+    ({ f, node }) => (f === "open" && node === refusing ? { fail: "refused" } : undefined),
+    {
+      functions: ["submit"],
+    },
+  );
+
+  expect(await inVirtualTime(clients.serving(nodeNames(2)))).toEqual(expected);
+});

@@ -76,8 +76,17 @@ export class SetUp {
     }
   }
 
-  /** Tries a read at each of the nodes, and returns the nodes that have served it. */
+  /**
+   * The nodes that have served the client. A client without a read is only opened, and an `open` that succeeds at every node has
+   * most likely connected to none.
+   */
   async serving(nodes: readonly NodeName[]): Promise<readonly NodeName[]> {
+    const serving = await this.#tryEach(nodes);
+    return this.#probe() === null && serving.length === nodes.length ? [] : serving;
+  }
+
+  /** Tries a read at each of the nodes, and returns those at which it has not failed. */
+  async #tryEach(nodes: readonly NodeName[]): Promise<readonly NodeName[]> {
     const leases = nodes.map((node) => new Lease(this.options.pool, node));
     const errors = await Promise.all(leases.map((lease) => this.#read(lease).finally(() => lease.close())));
     return nodes.filter((_, index) => errors[index] === null);
@@ -96,7 +105,7 @@ export class SetUp {
       failing.every((server) => server && system.services?.[server] !== system.services?.[node]);
     const candidates = failing.length === 0 ? [] : nodes.filter(isOfOtherService);
 
-    const serving = (await this.serving(candidates)).join();
+    const serving = (await this.#tryEach(candidates)).join();
     const advice = `if ${serving} should get the clients, add --serve ${serving}; otherwise raise x-minos.boot_timeout`;
     if (serving !== "" && this.#errors.size > 0) earlyFailure.abort(this.#failure(`, although ${serving} did`, advice));
   }

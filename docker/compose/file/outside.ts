@@ -36,6 +36,9 @@ const schemes = new Map<string, Pick<PlayedHost, "protocol" | "port" | "tls">>([
 /** Mail is also submitted at these ports, with STARTTLS. */
 const submissionPorts = [587, 2525];
 
+/** `protocol` is that of a URL, such as "https:". */
+export const defaultPortOf = (protocol: string): number | null => schemes.get(protocol)?.port ?? null;
+
 /** The entry that lets Minos play a host at a well-known port. Returns undefined for any other port, and for an address. */
 export function entryFor(host: string, port: number | null): string | undefined {
   if (!host.includes(".") || isIP(host) !== 0) return undefined;

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { serviceUrlPlaceholder, type Model } from "./model.js";
-import { describeProviders, overridesOf, providerVariablesOf } from "./providers.js";
+import { canBeLed, describeProviders, overridesOf, providerVariablesOf } from "./providers.js";
 
 const modelWith = (environment: Record<string, unknown>): Model => ({
   name: "shop",
@@ -61,7 +61,15 @@ test("overrides that init has written are told in one line", () => {
 test("a mail server is told by its bare host, and is led to Minos by x-minos.outside", () => {
   const providers = providerVariablesOf(modelWith({ SMTP_HOST: "smtp.example.com:2525" }));
 
-  expect(describeProviders(providers, true).join("\n")).toContain('outside: ["smtp://smtp.example.com:2525"]');
+  expect(describeProviders(providers).join("\n")).toContain('outside: ["smtp://smtp.example.com:2525"]');
+});
+
+test.each([
+  [{ SMTP_HOST: "smtp.example.com", SMTP_PORT: "587" }, true],
+  [{ SMTP_HOST: "smtp.example.com" }, false],
+  [{ DB_HOST: "db.example.com:5432" }, false],
+])("init lets Minos play the host of %j by itself: %s", (environment, isLed) => {
+  expect(providerVariablesOf(modelWith(environment)).some(canBeLed)).toBe(isLed);
 });
 
 test.each([

@@ -8,6 +8,7 @@ import { orElse } from "../../../common/index.js";
 import { redacted } from "../../../history/index.js";
 import { bareImageOf } from "../roles/index.js";
 import { serviceUrlPlaceholder, type Model, type Service } from "./model.js";
+import { defaultPortOf, entryFor } from "./outside.js";
 
 /** One variable of one service. It holds no part of the address that may be a secret. */
 export interface ProviderVariable extends Address {
@@ -18,6 +19,8 @@ export interface ProviderVariable extends Address {
 
 interface Address {
   readonly host: string;
+  /** Null if neither the value nor a variable beside it tells the port. */
+  readonly port: number | null;
   /** The entry of `x-minos.outside` that leads its calls to Minos. Null if the variable can take MINOS_SERVICE_URL. */
   readonly outside: string | null;
   /** What follows MINOS_SERVICE_URL in the new value. */
@@ -85,12 +88,17 @@ function addressIn(variable: string, environment: Readonly<Record<string, unknow
   if (url === null) return null;
 
   const host = url.hostname;
-  const port = url.port || portBeside(variable, environment) || "PORT";
+  const port = Number(url.port || portBeside(variable, environment)) || defaultPortOf(url.protocol);
   const isMail = /smtp|mail/i.test(scheme ?? variable);
-  const hasTls = scheme?.toLowerCase() === "smtps" || port === (isMail ? "465" : "443");
+  const hasTls = scheme?.toLowerCase() === "smtps" || port === (isMail ? 465 : 443);
   if (isMail || scheme === undefined)
-    return { host, outside: `${isMail ? "smtp" : "http"}${hasTls ? "s" : ""}://${host}:${port}`, path: "" };
-  return { host, outside: null, path: pathOf(variable, value, url) };
+    return {
+      host,
+      port,
+      outside: `${isMail ? "smtp" : "http"}${hasTls ? "s" : ""}://${host}:${port ?? "PORT"}`,
+      path: "",
+    };
+  return { host, port, outside: null, path: pathOf(variable, value, url) };
 }
 
 /** The port in the variable that belongs to that of a host, as `MAIL_PORT` and `MAIL_HOST_PORT` do to `MAIL_HOST`. */
@@ -132,6 +140,11 @@ const isOutside = (host: string, ownHosts: ReadonlySet<unknown>): boolean =>
   host.includes(".") && isIP(host) === 0 && !ownHosts.has(host) && !host.endsWith(".localhost");
 
 const takesServiceUrl = ({ outside }: ProviderVariable): boolean => outside === null;
+
+/** Whether `minos init` leads the variable's calls to Minos by itself. A bare host at an unusual port may as well be a database. */
+export const canBeLed = (provider: ProviderVariable): boolean =>
+  takesServiceUrl(provider) || entryFor(provider.host, provider.port) !== undefined;
+
 const listOf = (names: readonly string[]): string => [...new Set(names)].join(", ");
 
 /** The block `services` of compose.minos.yml that leads the calls of these variables to Minos. Empty if none can take its URL. */
@@ -149,9 +162,9 @@ export function overridesOf(providers: readonly ProviderVariable[]): string {
   return stringify({ services }, { lineWidth: 0 });
 }
 
-/** The lines by which `minos init` points these variables out. With `hasOverrides`, it has written `overridesOf` itself. */
-export function describeProviders(providers: readonly ProviderVariable[], hasOverrides = false): readonly string[] {
-  const done = hasOverrides ? providers.filter(takesServiceUrl) : [];
+/** The lines by which `minos init` points these variables out. With `areLed`, it has written what `canBeLed` allows. */
+export function describeProviders(providers: readonly ProviderVariable[], areLed = false): readonly string[] {
+  const done = areLed ? providers.filter(canBeLed) : [];
   const left = providers.filter((provider) => !done.includes(provider));
   const subjectOf = (some: readonly ProviderVariable[]): string =>
     `${listOf(some.map(({ host }) => host))} (${listOf(some.map(({ variable }) => variable))})`;

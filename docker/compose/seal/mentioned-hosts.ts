@@ -3,9 +3,12 @@
 import { isIP } from "node:net";
 import { isSecretName } from "../../../history/index.js";
 import { hasOwnNetwork, namespaceOwnerOf, type Model, type Service } from "../file/model.js";
+import { entryFor } from "../file/outside.js";
+import { providerVariablesOf } from "../file/providers.js";
 import type { Roles } from "../file/roles.js";
 import { extraHostsOf, isOutsideName, namesOfServices } from "./address-book.js";
 import { consentFor, covers, type AllowedHost } from "./allowed-hosts.js";
+import { adviceOnPlaying } from "./refused-connection.js";
 
 /** Captures the hosts of a URL, after any login. Some drivers take several, with commas between them. */
 const hostsOfUrl = /:\/\/(?:\S*@)?([^\s/?#;@]+)/g;
@@ -67,10 +70,19 @@ export function describeMentionedHosts(
     .filter(({ host }) => (isIP(host) === 0 ? isOutsideName(host, ownNames) : !isOwnAddress(host)))
     .filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
 
+  // A consent would let the test reach a real provider, so it is not proposed for a host that Minos can play.
+  const playable = providerVariablesOf(model)
+    .map(({ host, port }) => ({ host, outside: entryFor(host, port) }))
+    .filter((provider) => provider.outside !== undefined && closed.some(({ host }) => host === provider.host));
+  const others = closed.filter(({ host }) => !playable.some((provider) => provider.host === host));
+
   const noteOn = (hosts: readonly AllowedHost[], text: string): readonly string[] =>
     hosts.length === 0 ? [] : [`${text} --allow ${[...new Set(hosts.map(consentFor))].join(",")}`];
   return [
-    ...noteOn(closed, "the variables name hosts outside the run, which the services cannot reach without"),
+    ...adviceOnPlaying(playable).map(
+      (advice) => `the variables name providers, which the services cannot reach; ${advice}`,
+    ),
+    ...noteOn(others, "the variables name hosts outside the run, which the services cannot reach without"),
     ...noteOn(allowedHosts, "the services can reach hosts outside the run, because of"),
     ...describeUnsealed(model),
   ];

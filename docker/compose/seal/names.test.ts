@@ -132,6 +132,13 @@ test.each([
   ]);
 });
 
+test("for a host that Minos can play, the note proposes that, and no consent", () => {
+  expect(notesOn({ SMTP_HOST: "smtp.mail.example", SMTP_PORT: "587", PAY_URL: "https://pay.example/v1" })).toEqual([
+    "the variables name providers, which the services cannot reach; to let Minos answer in a provider's place, " +
+      'add outside: ["https://pay.example", "smtp://smtp.mail.example:587"] to x-minos',
+  ]);
+});
+
 test("a service in the network of this machine is called unsealed, with its sidecar, and its hosts are not called closed", () => {
   const services = {
     app: { network_mode: "host", environment: { URL: "https://pay.example" } },

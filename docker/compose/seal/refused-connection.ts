@@ -57,7 +57,7 @@ export const describeRefusalWithConsent = (refused: RefusedConnection): string =
     "; ",
   );
 
-function adviceOnPlaying(refusals: readonly RefusedConnection[]): readonly string[] {
+export function adviceOnPlaying(refusals: readonly Pick<RefusedConnection, "outside">[]): readonly string[] {
   const entries = [...new Set(refusals.flatMap(({ outside }) => outside ?? []))].toSorted().slice(0, maxNamed);
   const line = `outside: [${entries.map((entry) => `"${entry}"`).join(", ")}]`;
   return entries.length === 0 ? [] : [`to let Minos answer in a provider's place, add ${line} to x-minos`];

@@ -9,8 +9,8 @@ x-minos:
 
   nodes: # These get faults.
     - "api"
-    - "db" # a database or a queue; it also answered the client, so list it under serve if it promises the same; listens on 5432; has a volume at /var/lib/postgresql/data
-    - "worker" # uses a database or a queue; it also answered the client, so list it under serve if it promises the same; talks to db
+    - "db" # a database or a queue; listens on 5432; has a volume at /var/lib/postgresql/data
+    - "worker" # uses a database or a queue; talks to db
 
   outside: # The calls to these mocks and hosts are the effects.
     - "https://api.stripe.com"
