@@ -60,3 +60,15 @@ test("two cells that break a sweep do not begin together", () => {
 
   expect([batchesOf(queue, 0, 1_000), batchesOf(queue, 2_000, 1_000)]).toEqual([["error-answer"], ["error-answer"]]);
 });
+
+test("a race of two webhooks shares its control with no other cell, even on a slow way", () => {
+  const cells = (["webhook-twice", "webhook-early", "webhook-at-once", "webhook-at-once"] as const).map((how) =>
+    at(how),
+  );
+
+  expect(batchesOf(new CellQueue(cells, ample, 0), 0, 2_000)).toEqual([
+    "webhook-twice,webhook-early",
+    "webhook-at-once",
+    "webhook-at-once",
+  ]);
+});

@@ -123,7 +123,9 @@ export class CellQueue {
 
   #widthFor(placed: PlacedCell, nowMs: number, cellMs: number): number {
     const killsLater = hasKill(placed) && placed.cell.hits.length > 1;
-    if (this.#retried.has(placed) || placed.mayBlock === true || killsLater) return 1;
+    // Two copies of a webhook race only if two clients are free for them, and a further one may take seconds to start.
+    const isRace = placed.cell.hits.some(({ how }) => how === "webhook-at-once");
+    if (this.#retried.has(placed) || placed.mayBlock === true || killsLater || isRace) return 1;
 
     const isHarmless = rankOf(placed.cell) > sorts.indexOf("connection");
     const forSlowWay = isHarmless ? cellMs / quickCellMs : 1;
