@@ -27,7 +27,8 @@ test("a release checks first, publishes both packages with provenance, and names
   expect(parse(workflow)).toMatchObject({
     jobs: {
       check: { steps: expect.arrayContaining([{ run: "npm run check:package" }]) as unknown },
-      publish: { needs: ["check", "image"], permissions: { "id-token": "write" } },
+      binaries: { uses: "./.github/workflows/binaries.yml" },
+      publish: { needs: ["binaries", "check", "image"], permissions: { "id-token": "write" } },
     },
   });
   expect(workflow).toContain("npm pack --ignore-scripts && npm run pack:checker");

@@ -47,15 +47,5 @@ jobs:
         env:
           OWNER: ${{ matrix.owner }}
           MINOS_REQUIRE_DOCKER: "1"
-  # This job proves that the committed programs in C come from their sources.
   binaries:
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/checkout@v7
-      - uses: mamba-org/setup-micromamba@v3
-      - run: micromamba create --yes --prefix "$RUNNER_TEMP/gcc" --override-channels --channel conda-forge --file docker/c-compilers.txt
-      - run: echo "$RUNNER_TEMP/gcc/bin" >>"$GITHUB_PATH"
-      - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
-        working-directory: cluster/real/interceptor/program
-      - run: find cluster docker extensions -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
-      - run: sh tools/build-programs.sh && sha256sum --check /tmp/committed
+    uses: ./.github/workflows/binaries.yml

@@ -7,6 +7,8 @@ on:
 permissions:
   contents: read
 jobs:
+  binaries:
+    uses: ./.github/workflows/binaries.yml
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -30,7 +32,7 @@ jobs:
       - run: npm run check:package
   # Only this job may publish packages. It runs no package that the lock file lacks.
   publish:
-    needs: [check, image]
+    needs: [binaries, check, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
