@@ -23,7 +23,6 @@ const extensionMembers: Readonly<Record<keyof Extension, true>> = {
   panels: true,
   retell: true,
   notTested: true,
-  annotate: true,
   reached: true,
   observe: true,
   systems: true,

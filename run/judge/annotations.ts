@@ -16,11 +16,9 @@ import { withKnownBugs } from "./known-bugs.js";
 import { withMinorityAnswers, type MinorityInput } from "./minority-answers.js";
 import { withResumedSessions } from "./resumed-sessions.js";
 import { withSplitBrains, type SplitBrainInput } from "./split-brain.js";
-import { installedExtensions } from "../../common/index.js";
-import type { JudgeExtension } from "./extension.js";
 
 /** What an annotation may know of the run. */
-export interface AnnotatedRun {
+interface AnnotatedRun {
   readonly test: PreparedTest;
   readonly history: History;
   /** The faults that took effect (see `effectiveFaults`). */
@@ -55,8 +53,6 @@ const annotations: readonly Annotation[] = [
     apply: (verdict, { test, history }) =>
       hasSessions(test.plan.consistency) ? withResumedSessions(verdict, history) : verdict,
   },
-  // Whatever the extensions know about the cause.
-  { skipsCanary: true, apply: annotatedByExtensions },
   // A fault that has changed a file, unless a broken connection already explains the violation.
   { skipsCanary: true, apply: (verdict, { history }) => withFileCauses(verdict, history) },
   // The functions at which threads were held.
@@ -97,18 +93,6 @@ export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
   let annotated = verdict;
   for (const { apply, skipsCanary = false } of annotations) {
     if (!(isCanary && skipsCanary)) annotated = apply(annotated, run);
-  }
-  return annotated;
-}
-
-function annotatedByExtensions(verdict: Verdict, run: AnnotatedRun): Verdict {
-  let annotated = verdict;
-  for (const extension of installedExtensions<JudgeExtension>()) {
-    annotated = extension.annotate?.(annotated, run) ?? annotated;
-    if (annotated.valid !== verdict.valid || annotated.violations.length !== verdict.violations.length)
-      throw new Error(
-        `the annotation of the extension ${extension.name} has changed the verdict, but it may only add hints`,
-      );
   }
   return annotated;
 }

@@ -1,6 +1,4 @@
 // The members of an extension that the judge of a run reads.
-import type { Verdict } from "../../checker/index.js";
-import type { AnnotatedRun } from "./annotations.js";
 import type { RemedyOf } from "./not-tested/advice.js";
 import type { FaultEntry } from "./not-tested/entries.js";
 import type { WitnessInput } from "./not-tested/run-facts.js";
@@ -12,11 +10,6 @@ import type { Reached } from "./reached.js";
 export interface JudgeExtension {
   /** The kinds of bugs that a run may fail to test, by the ids under which a verdict lists them. */
   readonly notTested?: Readonly<Record<string, NotTestedEntry>>;
-  /**
-   * Adds hints at the cause of a violation to the verdict of a run. An annotation may neither change whether the run is
-   * valid, nor remove a violation.
-   */
-  readonly annotate?: (verdict: Verdict, run: AnnotatedRun) => Verdict;
   /** Says what a run has reached, as far as only the extension's events show it. Hunts and regressions go by that. */
   readonly reached?: (history: History) => ReachedByExtension;
 }
