@@ -49,7 +49,7 @@ export const sessionTimeoutMs = 40_000;
 
 type Done<T> = (error: Error | Exception | null, result: T) => void;
 
-/** The private parts of the library (version 1.1.3). They send raw requests, set the zxid, and prevent reconnects. */
+/** The private parts of the library (version 1.2.1). They send raw requests, set the zxid, and prevent reconnects. */
 interface ConnectionManager {
   readonly socket?: Socket;
   /** The zxid of the last answer, which the library sends when it connects. */
