@@ -287,10 +287,11 @@ function describeMissing(steps: readonly Step[], healthyRest: readonly Step[]): 
 /** The sentences for an id whose own steps no fault has hit. */
 function describeUndisturbed({ scene, steps, healthyRest }: Account): readonly string[] {
   const last = steps.findLast((step) => isSubstantial(step) && step.isInferred !== true);
+  const failure = last?.hasFailed === true ? `, which failed (${last.answer})` : "";
   const seen =
     last === undefined
       ? "Minos saw no request or call that named it"
-      : `Its last step came at ${seconds(last.timeNs)}, when ${deedOf(last)}`;
+      : `Its last step came at ${seconds(last.timeNs)}, when ${deedOf(last)}${failure}`;
   return [...describeFaults(scene).slice(0, 1), `${seen}${describeMissing(steps, healthyRest)}.`];
 }
 

@@ -7,6 +7,7 @@ import { rowsOf, type Way } from "./way.js";
 import { waysOf } from "./figure.js";
 import { lossesLocated } from "../effects/events.js";
 import { requestBroken } from "../requests/events.js";
+import { webhookDelivered, webhookDue } from "../webhooks/events.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
 
@@ -31,6 +32,17 @@ test("a commit that names no id is told with the statement that it commits, and 
     "Minos saw no further request that named the id, whereas a healthy id went on with `POST /charges`.",
   ]);
   expect(apart.join()).toContain("--recovery-bound");
+});
+
+test("a last step that has failed without any fault is told with its error, which may be the client's own", () => {
+  const event = `evt_${failedId}_1`;
+  const due = { time: 2.2e9, ...webhookDue.of({ id: failedId, event, route: "POST /charges" }) };
+  const attempts = Array.from({ length: 37 }, (_, index) => (index + 3) * 1e9).map((time) => ({
+    time,
+    ...webhookDelivered.of({ event, node: "api", began_ns: time, error: "KeyError('amount')" }),
+  }));
+
+  expect(told(sampleApplication([due, ...attempts])).sentences.at(-1)).toContain("which failed (KeyError('amount'))");
 });
 
 test("a job whose connection has ended at its answer is told as the site, and not the broken reconnect after it", () => {
