@@ -66,7 +66,7 @@ describe("the reason for an incomplete run", () => {
       "interrupted: the run was cut short: Ctrl-C",
     ]);
     expect(reasons(judged(run, { ...weak, endedByViolation: true }))).toEqual([
-      "interrupted: the load was ended when a violation was seen",
+      "interrupted: the load was ended early, when a check failed",
     ]);
     const whole = judged(run, { ...weak, endedByViolation: false });
     expect(whole.unknown.map(({ code }) => code)).toEqual(["vacuous", "vacuous", "vacuous", "weak"]);

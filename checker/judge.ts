@@ -366,7 +366,7 @@ function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   if (run.mode === "history" || interruptions.length > 0) return interruptions;
   // If that violation is downgraded later, its excuse must lead the verdict. So this reason has a cause of low rank.
   if (run.endedByViolation === true)
-    return [unknownReason("too-short", "the load was ended when a violation was seen", "interrupted")];
+    return [unknownReason("too-short", "the load was ended early, when a check failed", "interrupted")];
   return hasSeveralWorkloads(run) ? faultGaps(run) : findVacuity(run);
 }
 
