@@ -227,10 +227,17 @@ describe("x-minos.outside", () => {
     expect(services["bank"]?.network_mode).toBe("service:bank-minos-filter");
   });
 
+  test("a mock may have a dot in its name", () => {
+    const model = modelOf({ app: {}, "bank.mock": {} }, { "x-minos": { outside: ["bank.mock"] } });
+
+    expect(projectOf(model).roles.outside).toEqual({ mocks: ["bank.mock"], played: [] });
+  });
+
   test.each([
     ["a misspelt service", { outside: ["bnak"] }, 'unknown service "bnak"'],
     ["an address of another protocol", { outside: ["ftp://bank.example"] }, "nor a URL of one host with https://"],
     ["an address with a wildcard", { outside: ["https://*.bank.example"] }, "nor a URL of one host with https://"],
+    ["a host without its scheme", { outside: ["api.bank.example"] }, "nor a URL of one host with https://"],
     ["the URL of a service", { outside: ["http://bank:8080"] }, "write only its name"],
     ["a mock that is a node", { outside: ["bank"], nodes: ["app", "bank"] }, "is also listed as a node"],
   ])("%s is refused", (_, own, message) => {

@@ -48,8 +48,6 @@ export function entryFor(host: string, port: number | null): string | undefined 
   return scheme && `${scheme}//${host}`;
 }
 
-const isUrl = (entry: string): boolean => entry.includes(":");
-
 /** `containersOf` expands names of services, and `origin` is what an error names. Throws UsageError for a wrong entry. */
 export function outsideOf(
   entries: readonly string[],
@@ -57,6 +55,11 @@ export function outsideOf(
   origin: string,
   containersOf: (names: readonly string[]) => readonly NodeName[],
 ): Outside {
+  // A host without its scheme is a wrong URL, and no misspelt service. The name of a replica ends with its number.
+  const isService = (entry: string): boolean =>
+    [entry, entry.replace(/-\d+$/, "")].some((name) => Object.hasOwn(services, name));
+  const isUrl = (entry: string): boolean => /[.:]/.test(entry) && !isService(entry);
+
   const names = entries.filter((entry) => !isUrl(entry));
   const withoutAddress = names.find((name) => services[name]?.network_mode !== undefined);
   if (withoutAddress !== undefined)
