@@ -1,7 +1,7 @@
 // Records how far the services have come with each host that Minos plays, and says why calls to it may be missing.
 //
-// Two things stop a caller before its first request, and neither leaves a call in the history: it does not trust the
-// run's authority, or it refuses the reserved address that the host has, as a guard against SSRF does.
+// Three things stop a caller before its first request, and none leaves a call in the history: it refuses the reserved address
+// that the host has, as a guard against SSRF does, it speaks another protocol, or it does not trust the run's authority.
 import { composeResults, listsOf, resultOf, unknownReason } from "../../../checker/index.js";
 import type { Checker, UnknownReason } from "../../../checker/index.js";
 import { defineEvent, isString, object, type HistoryEvent } from "../../../history/index.js";
@@ -36,6 +36,12 @@ const distrustOf = ({ host, caller }: Contact): Obstacle => ({
   advice: `Minos adds that authority to each CA bundle that it finds in the container, which does not help a program that has its authorities built in or pins a certificate; let it trust ${authorityInside}, or give it MINOS_SERVICE_URL as its provider's address`,
 });
 
+/** Postfix, for one, finishes the handshake with a host that it does not trust, and then says QUIT. That looks like trust. */
+const emptyContactOf = ({ host, caller }: Contact): Obstacle => ({
+  message: `${caller} connected to ${host}, but made no call there under the load`,
+  advice: `read why in its log. If it has refused the certificate, let it trust ${authorityInside}. Otherwise check that the URL in x-minos.outside has the scheme that it speaks`,
+});
+
 const silenceOf = ({ host, address }: HostListed): Obstacle => ({
   message: `no service connected to ${host}, which x-minos.outside lists`,
   advice: `check its name and its port. If your application refuses private or reserved addresses, as a guard against SSRF does, let it accept ${address}, which that host has in the run`,
@@ -44,18 +50,21 @@ const silenceOf = ({ host, address }: HostListed): Obstacle => ({
 const sentenceOf = ({ message, advice }: Obstacle): string => `${message}; ${advice}`;
 export const describeDistrust = (distrust: Contact): string => sentenceOf(distrustOf(distrust));
 
-function obstaclesIn(events: readonly HistoryEvent[]): readonly Obstacle[] {
+const distrustsIn = (events: readonly HistoryEvent[]): readonly Obstacle[] =>
+  hostDistrusted.in(events).map(({ detail }) => distrustOf(detail));
+
+function silencesIn(events: readonly HistoryEvent[]): readonly Obstacle[] {
   const dialled = new Set(hostDialled.in(events).map(({ detail }) => detail.host));
-  const silent = hostListed.in(events).filter(({ detail }) => !dialled.has(detail.host));
-  return [
-    ...hostDistrusted.in(events).map(({ detail }) => distrustOf(detail)),
-    ...silent.map(({ detail }) => silenceOf(detail)),
-  ];
+  return hostListed.in(events).flatMap(({ detail }) => (dialled.has(detail.host) ? [] : silenceOf(detail)));
 }
 
-/** Explains a run that has seen no effect by a played host that was not reached. Returns null if all were. */
+/**
+ * Explains a run without any call by its played hosts. Returns null if it has none. The caller that has come furthest says the
+ * most, because the other hosts may only be waiting for its step.
+ */
 export function whyUnreached(events: readonly HistoryEvent[]): UnknownReason | null {
-  const [obstacle] = obstaclesIn(events);
+  const emptyContacts = hostDialled.in(events).map(({ detail }) => emptyContactOf(detail));
+  const [obstacle] = [...distrustsIn(events), ...emptyContacts, ...silencesIn(events)];
   if (obstacle === undefined) return null;
   return { ...unknownReason("no-observation", obstacle.message), advice: obstacle.advice };
 }
@@ -64,7 +73,8 @@ export function whyUnreached(events: readonly HistoryEvent[]): UnknownReason | n
 export const playedHostsChecker: Checker = {
   name: "played-hosts",
   check(run) {
-    const warnings = [...new Set(obstaclesIn(listsOf(run).others).map(sentenceOf))];
+    const { others } = listsOf(run);
+    const warnings = [...new Set([...distrustsIn(others), ...silencesIn(others)].map(sentenceOf))];
     if (warnings.length === 0) return composeResults([]);
     return { ...resultOf(playedHostsChecker.name, []), warnings, warnsOfSetup: true };
   },
