@@ -452,12 +452,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async #cutPower(node: NodeName, cut: PowerCut): Promise<CutResult> {
     this.assertCapable("power-cut");
+    const member = this.member(node);
     const user: DiskUser = {
       end: async () => {
         await this.noteSockets?.(node);
         await this.#kill(node);
       },
-      observe: () => this.member(node).observe(),
+      observe: () => member.observe(),
       afterExit: async () => this.removeSockets?.(node),
     };
     const result = await requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);

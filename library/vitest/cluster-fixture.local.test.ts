@@ -15,6 +15,7 @@ describeWithPowerCuts("the control of a scripted test", () => {
   test("cuts the power, moves a clock, holds calls and threads, and delays messages", async ({ cluster }) => {
     const { power, clocks, interceptors, threads, links } = cluster.control;
 
+    await expect(power.cut("n9")).rejects.toThrow("the cluster has no node n9");
     expect(await power.cut("n2")).toMatchObject({ marker: "lost" });
     await cluster.start("n2");
 
