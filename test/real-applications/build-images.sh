@@ -4,7 +4,7 @@
 #   bash test/real-applications/build-images.sh
 #
 # It needs root on Debian 12 for x86-64, with Docker, mmdebstrap, micromamba, Maven, pip and Debian's python3. All images
-# share one layer of Debian, which also holds Postfix. Each of the other programs is one more layer.
+# share one layer of Debian, which also holds Postfix and Alertmanager. Each of the other programs is one more layer.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 prefix=minos.local/real/
@@ -24,11 +24,12 @@ image() {
 }
 
 if ! docker image inspect "${prefix}debian:12" >/dev/null 2>&1; then
-  packages=postfix,postfix-pgsql,git,curl,python3,openjdk-17-jre-headless
+  packages=postfix,postfix-pgsql,prometheus-alertmanager,git,curl,python3,openjdk-17-jre-headless
   mmdebstrap --quiet --variant=apt --include="$packages" bookworm "$work/debian.tar"
   docker import "$work/debian.tar" "${prefix}debian:12"
 fi
 image postfix:3.7 'CMD ["postfix", "start-fg"]' 'EXPOSE 25'
+image alertmanager:0.25 'ENTRYPOINT ["prometheus-alertmanager"]' 'EXPOSE 9093'
 
 micromamba create --quiet --yes --no-deps --prefix "$work/conda" --override-channels --channel conda-forge gitea=1.25.5 mailpit=1.30.1
 install -D "$work/conda/bin/gitea" "$work/gitea/bin/gitea"

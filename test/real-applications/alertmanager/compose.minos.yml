@@ -1,0 +1,3 @@
+x-minos:
+  outside: ["https://events.pagerduty.com"]
+  recovery_bound: 20s

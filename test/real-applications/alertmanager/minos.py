@@ -1,0 +1,1 @@
+../../../examples/client-scaffold/library/python/minos.py
