@@ -54,7 +54,7 @@ import { hasCells, matrixIn, type Symptom } from "../cells/events.js";
 import { describeMatrix } from "../cells/story.js";
 import { withFindsOfCells } from "../cells/violations.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
-import { whyUnreached } from "../outside-service/played-hosts.js";
+import { whyDistrusted, whyUnreached } from "../outside-service/played-hosts.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
 import { firstReferenceIn } from "./occurrences.js";
@@ -382,10 +382,11 @@ const whyUnseen = (run: Recorded, effects: Effects): UnknownReason | null => {
   const lacksCalls = judgesCalls(effects.promise) && effects.calls.length === 0;
   // Without a call there is no webhook, and without a webhook there may be no further effect.
   const needsWebhook = effects.promise.has_webhooks === true && effects.calls.some(hasSucceeded);
+  const lack = whyNoEffect(effects);
   const noEffect =
     (lacksCalls ? whyUnreached(othersOf(run)) : null) ??
     (needsWebhook ? whyNoWebhookArrived(effects.webhooks) : null) ??
-    whyNoEffect(effects);
+    (lack && (whyDistrusted(othersOf(run)) ?? lack));
   return whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
 };
 

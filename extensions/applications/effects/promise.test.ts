@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { operation } from "../../../checker/testing/builders.js";
 import type { HistoryEvent, JsonValue } from "../../../history/index.js";
+import { hostDistrusted } from "../outside-service/played-hosts.js";
 import { problemOfRoutes } from "../outside-service/routes.js";
 import { effectsModel, failuresOfIds } from "./checker.js";
 import { effectsAwaited, effectsPromised, serviceCalled, type Delivery } from "./events.js";
@@ -62,6 +63,17 @@ test.each<[string, Counts, unknown]>([
 test("a route that promises at most once may lack its effect, but must not repeat it", () => {
   expect(outcomeOf(runWith({ mails: 0 }, "at-most-once"))).toBe(true);
   expect(outcomeOf(runWith({ mails: 2 }, "at-most-once"))).toEqual({ class: "duplicate effect", route: mail });
+});
+
+test("a route that no id has reached is explained by the distrust of its caller, and not by a wrong pattern", () => {
+  const run = runWith({});
+  const distrust = { time: 0, ...hostDistrusted.of({ host: "mail.example", caller: "n1" }) };
+  const withoutMails = run.events.filter((event) => serviceCalled.in([event])[0]?.detail.route !== mail);
+
+  expect(effectsModel.checker.check({ ...run, events: [distrust, ...withoutMails] })).toMatchObject({
+    valid: "unknown",
+    unknown: [{ message: expect.stringContaining("n1 broke off its TLS connection to mail.example") as string }],
+  });
 });
 
 test("a route can promise more than the workload does", () => {

@@ -58,15 +58,22 @@ function silencesIn(events: readonly HistoryEvent[]): readonly Obstacle[] {
   return hostListed.in(events).flatMap(({ detail }) => (dialled.has(detail.host) ? [] : silenceOf(detail)));
 }
 
+function reasonOf(obstacle: Obstacle | undefined): UnknownReason | null {
+  if (obstacle === undefined) return null;
+  return { ...unknownReason("no-observation", obstacle.message), advice: obstacle.advice };
+}
+
+/** Explains a kind of effect that no id has had by a caller that distrusts a played host. Returns null if none does. */
+export const whyDistrusted = (events: readonly HistoryEvent[]): UnknownReason | null =>
+  reasonOf(distrustsIn(events)[0]);
+
 /**
  * Explains a run without any call by its played hosts. Returns null if it has none. The caller that has come furthest says the
  * most, because the other hosts may only be waiting for its step.
  */
 export function whyUnreached(events: readonly HistoryEvent[]): UnknownReason | null {
   const emptyContacts = hostDialled.in(events).map(({ detail }) => emptyContactOf(detail));
-  const [obstacle] = [...distrustsIn(events), ...emptyContacts, ...silencesIn(events)];
-  if (obstacle === undefined) return null;
-  return { ...unknownReason("no-observation", obstacle.message), advice: obstacle.advice };
+  return reasonOf([...distrustsIn(events), ...emptyContacts, ...silencesIn(events)][0]);
 }
 
 /** Warns of each played host that was not reached. An application may have no use for a host, so that decides no verdict. */
