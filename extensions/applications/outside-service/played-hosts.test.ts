@@ -1,6 +1,7 @@
-// An application charges at one played host, and only then mails at another. No call of it has arrived.
+// An application charges at one played host, and only then mails at another.
 import { expect, test } from "vitest";
-import { hostDialled, hostDistrusted, hostListed, whyUnreached } from "./played-hosts.js";
+import { serviceCalled } from "../effects/events.js";
+import { hostDialled, hostDistrusted, hostListed, whyDistrusted, whyUnreached } from "./played-hosts.js";
 
 const listed = [
   hostListed.of({ host: "api.pay.example", address: "192.0.2.1" }),
@@ -16,4 +17,15 @@ test.each([
   const events = [...listed, ...contacts].map((event) => ({ ...event, time: 0 }));
 
   expect(whyUnreached(events)?.message).toContain(message);
+});
+
+test("only a call of the same caller to the same host refutes a distrust", () => {
+  const reasonAfter = (caller: string, service: string) => {
+    const call = serviceCalled.of({ caller, service, method: "POST", path: "/", ids: [], result: "carried-out" });
+    return whyDistrusted([hostDistrusted.of(contact), call].map((event, time) => ({ ...event, time })));
+  };
+
+  expect(reasonAfter("shop", "api.pay.example")).toBeNull();
+  expect(reasonAfter("worker", "api.pay.example")).not.toBeNull();
+  expect(reasonAfter("shop", "api.mail.example")).not.toBeNull();
 });

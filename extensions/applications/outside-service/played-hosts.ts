@@ -5,6 +5,7 @@
 import { composeResults, listsOf, resultOf, unknownReason } from "../../../checker/index.js";
 import type { Checker, UnknownReason } from "../../../checker/index.js";
 import { defineEvent, isString, object, type HistoryEvent } from "../../../history/index.js";
+import { serviceCalled } from "../effects/events.js";
 
 type HostListed = { readonly host: string; readonly address: string };
 type Contact = { readonly host: string; readonly caller: string };
@@ -50,8 +51,12 @@ const silenceOf = ({ host, address }: HostListed): Obstacle => ({
 const sentenceOf = ({ message, advice }: Obstacle): string => `${message}; ${advice}`;
 export const describeDistrust = (distrust: Contact): string => sentenceOf(distrustOf(distrust));
 
-const distrustsIn = (events: readonly HistoryEvent[]): readonly Obstacle[] =>
-  hostDistrusted.in(events).map(({ detail }) => distrustOf(detail));
+/** A caller also breaks a handshake off when its time-out expires. So a later call to that host refutes the distrust. */
+function distrustsIn(events: readonly HistoryEvent[]): readonly Obstacle[] {
+  const hasCalled = ({ host, caller }: Contact): boolean =>
+    serviceCalled.in(events).some(({ detail }) => detail.service === host && detail.caller === caller);
+  return hostDistrusted.in(events).flatMap(({ detail }) => (hasCalled(detail) ? [] : distrustOf(detail)));
+}
 
 function silencesIn(events: readonly HistoryEvent[]): readonly Obstacle[] {
   const dialled = new Set(hostDialled.in(events).map(({ detail }) => detail.host));
