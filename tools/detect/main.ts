@@ -18,7 +18,6 @@ const program = new Command("npm run bench -- detect")
   .addArgument(new Argument("<system>", "the system").choices(subjectNames))
   .argument("[options...]", "further options of minos hunt, after --")
   .option("--on <bugs>", "the bugs of each hunt, as in 6526,7005/7387 for two hunts (default: only the control)")
-  .option("--plain", "hunt in the release that Minos installs, which has no bug to switch on")
   .option("--before <folder>", "a built checkout of an earlier commit, which makes the same hunts")
   .option("--budget <time>", "the length of each hunt", "10m")
   .option("--seed <number>", "the first seed of each hunt", "1")
@@ -28,22 +27,20 @@ const program = new Command("npm run bench -- detect")
 const [system = "", ...huntOptions] = program.args;
 const options = program.opts<{
   on?: string;
-  plain?: true;
   before?: string;
   budget: string;
   seed: string;
   results?: string;
 }>();
 const resultsFolder = resolve(options.results ?? join(root, ".cache", `detect-${Date.now()}`));
-const isPlain = options.plain === true;
-const bugs = isPlain ? [] : bugsOfSubject(system);
+const bugs = bugsOfSubject(system);
 
 const bugsOfEachHunt = options.on?.split("/").map((list) => list.split(",")) ?? [];
 const unknownBug = bugsOfEachHunt.flat().find((bug) => !bugs.includes(bug));
 if (unknownBug !== undefined)
   program.error(`${system} has no bug "${unknownBug}" to switch on; the tables in tools/detect/ list them`);
 
-const subject = subjectNamed(system, { isPlain });
+const subject = subjectNamed(system);
 
 /** The exit codes of a hunt that was made: valid, violated and unknown. */
 const codesWithResult = [0, 1, 2];
@@ -102,7 +99,7 @@ async function measurementOf(name: string, checkout: string, chosen: readonly st
 
 const hunts: ComparedHunt[] = [];
 for (const chosen of [[], ...bugsOfEachHunt]) {
-  const name = chosen.join("-") || (isPlain ? "plain" : "control");
+  const name = chosen.join("-") || "control";
   const before =
     options.before === undefined ? null : await measurementOf(`${name}-before`, resolve(options.before), chosen);
   hunts.push({ name, before, after: await measurementOf(name, root, chosen) });

@@ -1,4 +1,4 @@
-// What the hunts of the benchmark test: a release into which bugs were put back, a plain release, or the payment service.
+// What the hunts of the benchmark test: a release into which bugs were put back, or the payment service.
 import { join } from "node:path";
 import { packageInfo } from "../../common/index.js";
 import { releaseWithBugs } from "./release.js";
@@ -19,19 +19,16 @@ export interface Subject {
 
 export const subjectNames = [...systemsWithTable, "payments"];
 
-const withoutBugs: Pick<Subject, "switchOn"> = { switchOn: () => () => [] };
-
 /** The bugs that can be put back into a subject. */
 export const bugsOfSubject = (name: string): readonly string[] =>
   systemsWithTable.includes(name) ? bugsOf(readBugTable(name)) : [];
 
-/** Unless the subject is to be `plain`, the first call builds its release with the bugs. */
-export function subjectNamed(name: string, { isPlain }: { readonly isPlain: boolean }): Subject {
+/** The first call for a release builds it with its bugs. */
+export function subjectNamed(name: string): Subject {
   if (name === "payments") {
     const folder = join(packageInfo().root, "examples", "compose", "payments");
-    return { ...withoutBugs, options: [], folder, budgetOfMatrix: "150s" };
+    return { options: [], folder, budgetOfMatrix: "150s", switchOn: () => () => [] };
   }
-  if (isPlain) return { ...withoutBugs, options: ["--system", name] };
 
   const table = readBugTable(name);
   const { systemsFolder, switchFile } = releaseWithBugs(table);
