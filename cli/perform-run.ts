@@ -12,6 +12,7 @@ import {
   judgeHere,
   type Judging,
   type ExitCode,
+  type PartOfHunt,
   type Plan,
   type Run,
   type RunDirectory,
@@ -112,7 +113,7 @@ export function announce(plan: Plan, terminal: Terminal): void {
 
 /** `rerun` is the command that repeats the run, if that is not `minos run`. */
 type RunToPerform = PreparedRun &
-  Pick<RunOptions, "freezeForMs" | "memory" | "partOfHunt"> & { readonly rerun?: string };
+  Pick<RunOptions, "freezeForMs" | "memory"> & { readonly partOfHunt?: PartOfHunt; readonly rerun?: string };
 
 /** Makes the run and shows its progress. Ctrl-C ends it cleanly, which sets `interrupted`. */
 export async function performRun(
@@ -137,13 +138,12 @@ export async function performRun(
       observer,
       freezeForMs,
       memory,
-      partOfHunt,
       provenance,
       ...offeredCommands(prepared, prepared.rerun),
     };
     const { hosted } = terminal;
     const judge = hosted?.judge ?? judgeHere(isChildOfBatch ? judgingInBatch : { around: endedBySignals });
-    const result = await runWith({ judge, isShared: hosted !== undefined }, prepared, options);
+    const result = await runWith({ judge, isShared: hosted !== undefined, partOfHunt }, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a
     // result.
     await handlePendingSignals();

@@ -40,11 +40,12 @@ describe.each(commands)("%s", (invocation, command) => {
     expect(code).toBe(0);
   });
 
-  test("--help-all shows every option", async () => {
+  test("--help-all shows every option that is meant for users", async () => {
     const { out, code } = await perform([...args, "--help-all"]);
 
     expect(out).toContain(`Usage: ${invocation} [options]`);
-    expect(optionsIn(out)).toEqual(expect.arrayContaining(command.options.map((option) => option.name())));
+    const forUsers = command.options.filter(({ hidden }) => !hidden);
+    expect(optionsIn(out)).toEqual(expect.arrayContaining(forUsers.map((option) => option.name())));
     expect(code).toBe(0);
   });
 });

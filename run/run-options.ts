@@ -37,8 +37,6 @@ export interface RunOptions {
   readonly freezeForMs?: number | null;
   /** A file in which runs note the crash points that they have tried. Later runs then prefer the untried ones. */
   readonly memory?: string | null;
-  /** Only a hunt gives this, to tell its run when to end and what it has found. */
-  readonly partOfHunt?: PartOfHunt;
   /** Where each value of the plan came from, for environment.json. */
   readonly provenance?: Provenance;
   /** The command that the report shows to repeat the run. Default: the call with this seed. */

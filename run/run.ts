@@ -29,7 +29,7 @@ import { prepare, withKindsLoaded } from "./prepare/prepare.js";
 import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
 import { noProgress, noteRoutine, silentObserver, type RunObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
-import type { RunInput, RunOptions } from "./run-options.js";
+import type { PartOfHunt, RunInput, RunOptions } from "./run-options.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /** What `run` resolves to. */
@@ -101,6 +101,7 @@ export interface RunProcess {
   readonly judge: Judge;
   /** Whether the process is a host, which makes many runs side by side. */
   readonly isShared?: boolean;
+  readonly partOfHunt?: PartOfHunt;
 }
 
 /** `run` for a caller that owns the process. */
@@ -115,7 +116,6 @@ export async function runWith(where: RunProcess, test: Test | PreparedTest, opti
     observer: withMaskedNotes(options.observer ?? silentObserver),
     freezeForMs: options.freezeForMs ?? null,
     memory: options.memory ?? null,
-    partOfHunt: options.partOfHunt ?? {},
     provenance: options.provenance ?? {},
     // No command can repeat a test whose parts exist only in the caller's code, so the default is a line of code.
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
@@ -156,7 +156,8 @@ async function executeAndJudge(input: RunInput, where: RunProcess): Promise<Run>
   for (const node of cluster.nodes) keepReadable(node);
 
   const cpuBefore = process.cpuUsage();
-  const execution = new Execution({ ...input, pointMemory, sharedStates: memory }, cluster, folder);
+  const { partOfHunt = {} } = where;
+  const execution = new Execution({ ...input, partOfHunt, pointMemory, sharedStates: memory }, cluster, folder);
   const record = await execution.perform().catch((error: unknown) => {
     removeOriginalLogs(directory.path);
     throw withKnownEnd(explainBootFailure(directory.path, error, plan.speed), input.bugs ?? []);

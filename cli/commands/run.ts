@@ -47,11 +47,8 @@ export function registerRun(command: Command, session: Session): void {
       "--crash-point-file <file>",
       "Remember in this file at which crash points Minos has killed nodes, so that later runs prefer the untried ones. A crash point is a place where a node changes a file or writes a log line.",
     )
-    .option(
-      "--part-of-hunt <json>",
-      "A hunt uses this option to tell its run when the verdict is due, and after which violations the run goes on.",
-      partOfHuntFrom,
-    )
+    // A run in a process of its own learns everything from its arguments. Only a hunt has a use for this one.
+    .addOption(new Option("--part-of-hunt <json>").argParser(partOfHuntFrom).hideHelp())
     .addOption(
       new Option(
         "--dry-run",
