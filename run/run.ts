@@ -128,7 +128,8 @@ export async function runWith(where: RunProcess, test: Test | PreparedTest, opti
   const input: RunInput = { ...prepared, system: atSpeed(prepared.system, prepared.plan), ...completeOptions };
   if (input.on.isVirtual === true) return executeAndJudge(input, where);
 
-  const restoreInlining = limitInlining(input.plan);
+  // A host lasts for many runs, so inlining pays there.
+  const restoreInlining = where.isShared === true ? undefined : limitInlining(input.plan);
   const restoreSlack = widenTimerSlack(input.plan);
   return executeAndJudge(input, where).finally(restoreInlining).finally(restoreSlack);
 }
