@@ -76,6 +76,8 @@ interface Round {
   readonly sets: readonly (readonly Replica[])[];
   /** One sentence for each replica that could not be compared, with the reason. */
   readonly leftOut: readonly string[];
+  /** How many of those replicas gave no digest at all. */
+  readonly silentCount: number;
   /** For each node with damaged files: its replica, together with the intact ones that it should equal. */
   readonly setsWithDamaged: readonly (readonly Replica[])[];
 }
@@ -88,8 +90,8 @@ const digestTimeoutMs = 10_000;
 /**
  * The last writes usually reach all replicas within moments, so the pauses between two rounds begin short, and double.
  */
-const firstRetryMs = 20;
-const maxRetryMs = 250;
+const firstRetryMs = 50;
+const maxRetryMs = 1_000;
 
 /** Whether the system promises that its replicas become equal. */
 export const mustConverge = ({ plan, system }: Pick<PreparedTest, "plan" | "system">): boolean =>
@@ -108,11 +110,13 @@ export async function compareReplicas(
   const beganMs = runtime.nowMs();
   /** When each difference was first seen, by its summary. */
   const firstSeenMs = new Map<string, number>();
+  /** While the comparison waits only for silent replicas, the others keep their digests, which are costly to read. */
+  let kept: readonly Replica[] = [];
 
   for (let retryMs = firstRetryMs; ; retryMs = Math.min(maxRetryMs, 2 * retryMs)) {
     const askedMs = runtime.nowMs();
     const over = firstSeenMs.size === 0 ? AbortSignal.any([signal, options.timeUp ?? signal]) : signal;
-    const round = await readRound(run, options, over);
+    const round = await readRound(run, options, kept, over);
     if (over.aborted) return null;
 
     const differences = differencesIn(round.sets, options, plan.recovery_bound_ms);
@@ -137,7 +141,9 @@ export async function compareReplicas(
         spansRestart: round.sets.flat().some(({ isBeforeRestart }) => isBeforeRestart),
       };
     }
-    await runtime.delay(retryMs, signal);
+
+    kept = doubts.length === round.silentCount ? round.intact : [];
+    await runtime.delay(Math.min(retryMs, Math.max(0, beganMs + limitMs - runtime.nowMs())), signal);
   }
 }
 
@@ -177,18 +183,21 @@ function fieldsIn(sets: Round["sets"]): readonly string[] {
 export const setIdOf = ({ group, shard = null, position = null }: Replica): string =>
   canonical([group, shard, position]);
 
-/** Asks all members of all groups for their digests at once. */
+/** Asks all members of all groups for their digests at once, apart from those whose digests are `kept`. */
 async function readRound(
   { cluster, system }: ComparedRun,
   options: ComparisonOptions,
+  kept: readonly Replica[],
   stop: AbortSignal,
 ): Promise<Round> {
   const { groups, needsPositions = false, beforeRestart = [] } = options;
-  const intact: Replica[] = [];
+  const intact = [...kept];
   const damaged: Replica[] = [];
   const leftOut: string[] = [];
 
   const readReplica = async (node: NodeName, group: number): Promise<void> => {
+    if (kept.some((replica) => replica.node === node && replica.group === group)) return;
+
     const isDamaged = options.damaged?.includes(node) === true;
     try {
       const ask = (signal: AbortSignal) => askDigest(cluster, system, { node, group, signal });
@@ -201,6 +210,7 @@ async function readRound(
   };
   await Promise.all(groups.flatMap(({ group, members }) => members.map((node) => readReplica(node, group))));
   intact.sort((a, b) => a.node.localeCompare(b.node));
+  const silentCount = leftOut.length;
 
   const sets: (readonly Replica[])[] = [];
   for (const ofShard of Map.groupBy(intact, ({ group, shard }) => canonical([group, shard ?? null])).values()) {
@@ -222,7 +232,7 @@ async function readRound(
 
   const peersOf = (replica: Replica) => sets.flat().filter((peer) => setIdOf(peer) === setIdOf(replica));
   const setsWithDamaged = damaged.map((replica) => [...peersOf(replica), replica]);
-  return { intact, sets: sets.filter((set) => set.length > 1), leftOut, setsWithDamaged };
+  return { intact, sets: sets.filter((set) => set.length > 1), leftOut, silentCount, setsWithDamaged };
 }
 
 /** The words by which a message names a group. A system with one group needs none. */

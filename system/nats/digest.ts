@@ -23,6 +23,8 @@ const partSize = 24;
 /** The second part has every so manyth message before the first. */
 const recentStep = 8;
 const resendMs = 5;
+/** A replica that lags answers nothing for a while. So until its first answer, it gets only a few gets, and ever more seldom. */
+const probe = { gets: 4, longestPauseMs: 100, maxRounds: 16 };
 /** A replica that serves direct gets misses this many in a row hardly ever, even if it is one of five. */
 const maxRounds = 120;
 const notFound = 404;
@@ -72,17 +74,18 @@ async function readLocally(connection: NatsConnection, { group, signal }: Digest
   });
 
   for (let round = 0; answers.size < sequences.length; round += 1) {
-    if (round === maxRounds)
+    const isProbing = answers.size === 0;
+    if (round === (isProbing ? probe.maxRounds : maxRounds))
       throw new Error(`this server's replica of ${streamNameOf(group)} does not answer direct gets yet`);
 
-    // A replica that lags answers nothing for a while, so one message is enough until it does.
     const missing = sequences.filter((seq) => !answers.has(seq));
-    for (const seq of answers.size === 0 ? missing.slice(0, 1) : missing)
+    for (const seq of isProbing ? Array.from({ length: probe.gets }, () => missing[0]) : missing)
       connection.publish(`$JS.API.DIRECT.GET.${streamNameOf(group)}`, JSON.stringify({ seq }), {
         reply: `${inbox}.${seq}`,
       });
     await connection.flush();
-    await elapse(resendMs, undefined, { signal });
+    const pauseMs = answers.size === 0 ? Math.min(resendMs * 2 ** round, probe.longestPauseMs) : resendMs;
+    await elapse(pauseMs, undefined, { signal });
   }
 
   return Object.fromEntries([...answers].map(([seq, answer]) => [`message ${seq}`, summaryOf(answer)]));

@@ -89,6 +89,24 @@ test.each<[string, () => unknown, string]>([
   });
 });
 
+test("while one replica is silent, the others are not asked again, and it is still compared with them", async () => {
+  const asked: string[] = [];
+  const { violations } = await compare((node, atS) => {
+    if (atS < 4) asked.push(node);
+    return node === "n2" && atS < 4 ? Promise.reject(new Error("refused")) : { ...withWrongN2(node), position: 7 };
+  });
+
+  expect(asked).toEqual(["n1", "n2", "n3", "n2", "n2", "n2"]);
+  expect(violations).toEqual([expect.stringContaining("replica divergence")]);
+});
+
+test("the others are asked again if the silent replica returns at a later position", async () => {
+  const digest = (node: string, atS: number) =>
+    node === "n2" && atS < 2 ? Promise.reject(new Error("refused")) : { ...right, position: atS < 2 ? 7 : 8 };
+
+  expect(await compare(digest)).toEqual({ notes: allCompared, tookS: 3 });
+});
+
 test.each<[string, (node: string, atS: number) => unknown, string]>([
   ["keep changing", (node, atS) => ({ data: { now: `${node} ${atS}` } }), "but not for long"],
   ["are all empty", () => ({ data: {} }), "the digests are empty"],
