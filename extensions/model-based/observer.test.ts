@@ -525,8 +525,8 @@ test("at a fault, more operations go through the node that it hits than through 
 });
 
 describe("an audit that a lagging replica has kept incomplete", () => {
-  function runWithLagFor(lagMs: number) {
-    const run = beginRun(showsCatchUp, { electionTimeoutMs: 5_000 });
+  function runWithLagFor(lagMs: number, changes: Partial<ObjectModel<List>> = {}) {
+    const run = beginRun({ ...showsCatchUp, ...changes }, { electionTimeoutMs: 5_000 });
     const endMs = performance.now() + lagMs;
     run.flaw = copyOfN2((list) => (performance.now() < endMs ? [] : list));
     return run;
@@ -537,6 +537,14 @@ describe("an audit that a lagging replica has kept incomplete", () => {
     expect(await runWithLagFor(40_000).trial()).toEqual({ skippedBecause: "a replica lagged" });
   });
 
+  test("is not repeated if the model excuses that replica", async () => {
+    const run = runWithLagFor(Infinity, { excuse: () => "it was in memory" });
+    const beganMs = performance.now();
+
+    expect(await run.trial()).toEqual({ skippedBecause: "a replica lagged" });
+    expect(performance.now() - beganMs).toBeLessThan(10_000);
+  });
+
   test("is not repeated after the next trial, if the replica still lags", async () => {
     const run = runWithLagFor(Infinity);
     await run.trial();
@@ -545,6 +553,34 @@ describe("an audit that a lagging replica has kept incomplete", () => {
     await run.trial();
 
     expect(performance.now() - beganMs).toBeLessThan(10_000);
+  });
+});
+
+describe("an audit with nine requests of one read", () => {
+  const { copy, ...withoutCopy } = listOperations;
+  const list = { ...listOperations.list, audit: () => Array.from({ length: 9 }, (_, index) => index) };
+
+  /** How many of those requests each node gets. */
+  async function countsByNode(operations: ObjectModel<List>["operations"]): Promise<readonly number[]> {
+    const run = beginRun({ operations });
+    const nodes: string[] = [];
+    run.flaw = (request, node) => {
+      if (request.function === "list") nodes.push(node);
+      return undefined;
+    };
+
+    await run.end();
+    return nodeNames(3).map((name) => nodes.filter((node) => node === name).length);
+  }
+
+  test("sends each through each node, if no replica read shows what the nodes hold", async () => {
+    expect(await countsByNode({ ...withoutCopy, list })).toEqual([9, 9, 9]);
+  });
+
+  test("otherwise sends the first through each node, and deals the others out", async () => {
+    const counts = await countsByNode({ ...withoutCopy, list, copy });
+
+    expect(counts.toSorted((left, right) => left - right)).toEqual([3, 4, 4]);
   });
 });
 
