@@ -18,7 +18,7 @@ export interface Runtime {
   sample(onSamples: (samples: readonly StatusSample[]) => void, urgencyOf?: () => StatusUrgency): void;
   /** Whether Minos has lately had to wait for a processor. A simulation never has to. */
   readonly isCongested?: () => boolean;
-  /** Whether Minos has lately waited so long for a processor that operations will soon time out. */
+  /** Whether Minos or the nodes have lately waited so long for a processor that operations will soon time out. */
   readonly isOverloaded?: () => boolean;
   /** Lets a little time pass. The run calls this while it waits for the cluster before the load begins. */
   idle(): Promise<void>;

@@ -13,6 +13,10 @@ test("of two nodes on one processor, the one with the lowest priority is seen to
   onTestFinished(() => children.forEach((child) => child.kill("SIGKILL")));
   const records: OtherRecord[] = [];
   const pidsOf = async (node: string) => [children[nodes.findIndex((one) => one === node)]?.pid ?? 0];
-  onTestFinished(recordWaits(nodes, pidsOf, (record) => records.push(record)));
+  const waits = recordWaits(nodes, pidsOf, (record) => records.push(record));
+  onTestFinished(waits.stop);
+  expect(waits.isClusterStarving()).toBe(false);
+
   await expect.poll(() => JSON.stringify(records), { timeout: 30_000 }).toContain('"node":"n2"');
+  await expect.poll(waits.isClusterStarving, { timeout: 30_000 }).toBe(true);
 });

@@ -15,6 +15,8 @@ interface Times {
 export type NodeTimes = ReadonlyMap<string, Times>;
 
 const everyMs = 1_000;
+/** A cluster starves if its nodes did so at half of the looks in this many periods. A single start can make one node starve. */
+const periodsOfCluster = 3;
 /** Only this many threads of a node are looked at, because each costs the read of a file. */
 const maxThreads = 256;
 
@@ -54,13 +56,21 @@ export function starvedBetween(before: NodeTimes, after: NodeTimes): Times | nul
   return isStarved ? { ranMs, waitedMs } : null;
 }
 
-/** Looks at each node once a second, one after another. Returns a function that stops it. */
+export interface WaitRecorder {
+  /** Whether the nodes have lately starved so often that their answers are late for lack of a processor. */
+  readonly isClusterStarving: () => boolean;
+  readonly stop: () => void;
+}
+
+/** Looks at each node once a second, one after another. */
 export function recordWaits(
   nodes: readonly NodeName[],
   pidsOf: (node: NodeName) => Promise<readonly number[]>,
   record: (record: OtherRecord) => void,
-): () => void {
+): WaitRecorder {
   const latest = new Map<NodeName, NodeTimes>();
+  /** For each of the latest looks, whether its node had starved. */
+  const recent = Array.from({ length: periodsOfCluster * nodes.length }, () => false);
   let pollCount = 0;
   let isOver = false;
 
@@ -68,6 +78,8 @@ export function recordWaits(
     const now = readTimes(await pidsOf(node).catch(() => []));
     const starved = starvedBetween(latest.get(node) ?? now, now);
     latest.set(node, now);
+    recent.shift();
+    recent.push(starved !== null);
     if (starved === null || isOver) return;
 
     const detail = { node, waited_ms: Math.round(starved.waitedMs), ran_ms: Math.round(starved.ranMs) };
@@ -79,8 +91,11 @@ export function recordWaits(
     pollCount += 1;
     if (node !== undefined) void poll(node);
   }, everyMs / nodes.length);
-  return () => {
-    isOver = true;
-    clearInterval(timer);
+  return {
+    isClusterStarving: () => 2 * recent.filter(Boolean).length >= recent.length,
+    stop() {
+      isOver = true;
+      clearInterval(timer);
+    },
   };
 }

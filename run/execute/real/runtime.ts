@@ -9,7 +9,7 @@ import { systemClock } from "../../../history/index.js";
 import { delayWithTimer, hasBursts } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import { writeJson } from "../../stored-runs/results-folder.js";
-import { recordWaits } from "./node-waits.js";
+import { recordWaits, type WaitRecorder } from "./node-waits.js";
 import { createRealDriver } from "./real-driver.js";
 import { recordLag } from "./lag-monitor.js";
 import type { PreparedTest } from "../../prepare/test.js";
@@ -49,6 +49,7 @@ export function realRuntime(
   let clock = systemClock();
   let sampling = Promise.resolve();
   let lag: ReturnType<typeof recordLag> | null = null;
+  let waits: WaitRecorder | null = null;
   const { signal: neverAborted } = new AbortController();
 
   /** A relayed client sends through a relay that can break or slow its connections. */
@@ -88,18 +89,18 @@ export function realRuntime(
     async drive(phases) {
       lag = recordLag((record) => recording.record(record), hasBursts(plan.nemesis));
       const { pids } = cluster.processes;
-      const stopWaits =
-        pids === undefined ? null : recordWaits(cluster.nodes, pids, (record) => recording.record(record));
+      waits = pids === undefined ? null : recordWaits(cluster.nodes, pids, (record) => recording.record(record));
 
       // A real run cannot be repeated, so what it has recorded is judged even after an error.
       await phases().catch((error: unknown) => recording.cutByError(error));
 
       driver.close();
-      stopWaits?.();
+      waits?.stop();
       lag.stop();
     },
     isCongested: () => lag?.isCongested() === true,
-    isOverloaded: () => lag?.isOverloaded() === true,
+    // A host has a larger share of the processors than any node, so it may be punctual while the nodes are not.
+    isOverloaded: () => lag?.isOverloaded() === true || waits?.isClusterStarving() === true,
     loadOver: () => lag?.loadOver(),
     async decisions(node, group, from) {
       const signal = AbortSignal.timeout(pageTimeoutMs);
