@@ -38,10 +38,11 @@ export function findingsOf(verdict: Verdict, operations: ReadonlyList<Operation>
     interrupted: run.interrupted,
     notTested: verdict.notTested,
     tested: verdict.tested,
-    results: results.map(({ checker, workload, valid, violations, unknown }) => ({
+    results: results.map(({ checker, workload, valid, violations, unknown, judgesNoAnswers }) => ({
       checker,
       workload,
       valid,
+      judgesNoAnswers,
       violations: abridgeViolations(violations),
       unknown: unknown.slice(0, maxKeptPerChecker),
     })),
@@ -107,7 +108,8 @@ function readResult(stored: JsonValue, operations: ReadonlyList<Operation>): Che
     const storedViolation = arrayOrEmpty(storedViolations)[index];
     return { ...violation, ...workloadIn(storedViolation), checker: stringIn(storedViolation, "by") ?? "recorded" };
   });
-  return { ...result, ...workloadIn(stored), violations };
+  const judgesNoAnswers = fieldOf(stored, "judgesNoAnswers") === true;
+  return { ...result, ...workloadIn(stored), ...(judgesNoAnswers && { judgesNoAnswers }), violations };
 }
 
 function workloadIn(stored: JsonValue | undefined): Pick<CheckerResult, "workload"> {
