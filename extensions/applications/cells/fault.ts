@@ -8,7 +8,7 @@ import { breakages, type Cell } from "./cell.js";
 import { Bench, CellsStopped, type BenchParts } from "./live/bench.js";
 import { Hits } from "./live/hits.js";
 import { learnWays, untilIdle } from "./live/learn.js";
-import { hasArrived } from "./live/round.js";
+import { hasArrived, tidyUpMs } from "./live/round.js";
 import { Stages } from "./live/stages.js";
 import type { UsualWay } from "./matrix/ways.js";
 import { partsOfRuns } from "./observer.js";
@@ -32,8 +32,6 @@ export const cellSchema = object({
 
 /** A held answer outlasts a lease, so that another worker has the time to take its work over. */
 const hold = { minMs: 3_000, leases: 1.5 };
-/** An id that has got through may still be tidied up for this long. */
-const tidyUpMs = 1_000;
 /** A wait in vain that the client can end takes about this long. */
 const settledWaitMs = 10_000;
 

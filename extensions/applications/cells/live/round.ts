@@ -50,6 +50,9 @@ const idleKeyPauseMs = 200;
 const quietMs = { beforeControl: 20, atEnd: 150, afterWebhook: 600 };
 const loadBeside = { maxUnderWay: 8, forgetAfterMs: 3_000 };
 
+/** An id that has got through may still be tidied up for this long. */
+export const tidyUpMs = 1_000;
+
 /** Whether an id has got through the application since its latest hit. */
 export const hasArrived = (followed: FollowedId, ways: readonly UsualWay[]): boolean =>
   ways.some(
@@ -145,6 +148,7 @@ export class Round {
 
     const sent: SentCell[] = [];
     for (const placed of batch) {
+      if (isInTurn) await this.#untilAtRest([...this.#sent, ...sent]);
       if (isUnderLoad) await this.#addLoad();
       const followed = await bench.submit({ cell: placed.cell });
       const cell = { ...placed, followed, bystanders: [], hasBlocked: false, isOverrun: false };
@@ -170,6 +174,14 @@ export class Round {
     if (batch.length === 1 && !isInTurn)
       this.#cellMs += (Math.min(bench.nowMs() - beganMs, 3 * this.#cellMs) - this.#cellMs) / 4;
     return sent.map((cell) => ({ ...cell, hasBlocked: isBlocked }));
+  }
+
+  /** A kill would overrun the ids that are at work. A short wait for them is cheaper than the restarts that their replacements need. */
+  async #untilAtRest(cells: readonly SentCell[]): Promise<void> {
+    const { bench } = this.options;
+    const isAtWork = ({ followed: { isOverrun, nodes, seenMs } }: SentCell): boolean =>
+      !isOverrun && nodes.size > 0 && bench.nowMs() - seenMs < tidyUpMs;
+    await bench.until(() => !cells.some(isAtWork), 2 * tidyUpMs + this.#wayMs);
   }
 
   /** Only a later id of the same key can overtake one that was hit. So under a promise of order, each key of these cells gets one. */
