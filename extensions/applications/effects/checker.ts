@@ -72,7 +72,7 @@ import {
   type Occurrence,
   type Submission,
 } from "./submissions.js";
-import { hadWebhookBy, waitsForMinos, whyNoWebhookArrived } from "../webhooks/evidence.js";
+import { hadWebhookBy, waitsForMinos, whyNoWebhookArrived, whyWebhookFailsWithoutFault } from "../webhooks/evidence.js";
 import { lateEffectNsOf } from "./windows.js";
 import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js";
 
@@ -357,8 +357,9 @@ function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: nu
   const attempts = effects.calls.filter(({ result }) => result !== "lookup");
   const lastCalls = new Map(attempts.flatMap((call) => call.ids.map((id) => [String(id), call] as const)));
   const lastCallOf = ({ submission }: MissingEffect) => lastCalls.get(submission.id) ?? [];
-  const turnedAway = whyTurnedAway(lost.flatMap(lastCallOf));
-  if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };
+  const ofSetUp =
+    whyTurnedAway(lost.flatMap(lastCallOf)) ?? whyWebhookFailsWithoutFault(effects.webhooks, effects.firstFaultNs);
+  if (ofSetUp !== null) return { unknown: [{ ...ofSetUp, message: `${finding}, but ${ofSetUp.message}` }] };
 
   const explainers = explainersOf(effects, run);
   const certain = lost.filter(({ route }) => route?.because !== "usual");

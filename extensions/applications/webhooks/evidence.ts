@@ -23,6 +23,8 @@ export type Webhooks = ReadonlyMap<string, readonly Webhook[]>;
 export const repeatPausesMs = { first: 100, longest: 1_000 };
 /** An application may rightly answer a copy with an error for ever, once it has acknowledged the webhook. */
 const maxErrorsOfCopy = 3;
+/** An application may refuse a webhook once or twice because it has yet to store the answer to its call. */
+const minErrorsBeforeFault = 3;
 /** An application has had no time for a webhook that it has acknowledged less than this before the end of a wait. */
 const minHandlingNs = 1e9;
 /** Minos has kept repeating a webhook if it has not paused for longer than this. */
@@ -105,6 +107,26 @@ const reason = (message: string, advice: string): UnknownReason => ({
   advice: `${advice} (docs/applications.md#webhooks)`,
 });
 
+const adviceOnClient =
+  "check the address, the body and the signature in the client's function webhook, and which route has webhook: true";
+
+/**
+ * Names a webhook that kept failing before any fault, and was never acknowledged. An error of the client's own function looks just
+ * like a refusal, so no lost effect of such a run proves a bug. Null if there is none.
+ */
+export function whyWebhookFailsWithoutFault(webhooks: Webhooks, firstFaultNs: TimeNs): UnknownReason | null {
+  const failing = allOf(webhooks).find(
+    ({ trouble, deliveries }) =>
+      trouble === undefined &&
+      !deliveries.some(isAcknowledgement) &&
+      deliveries.filter(({ endedNs }) => endedNs < firstFaultNs).length >= minErrorsBeforeFault,
+  );
+  if (failing === undefined) return null;
+
+  const { id, deliveries } = failing;
+  return reason(`the webhook of the id ${id} failed even before any fault (${deliveries[0]?.error})`, adviceOnClient);
+}
+
 /** Says that the application has acknowledged no webhook at all, which is a mistake in the set-up. Null if it has. */
 export function whyNoWebhookArrived(webhooks: Webhooks): UnknownReason | null {
   if (webhooks.size === 0)
@@ -119,6 +141,6 @@ export function whyNoWebhookArrived(webhooks: Webhooks): UnknownReason | null {
   const last = deliveries.at(-1);
   return reason(
     `the application has acknowledged none of ${plural(deliveries.length, "attempt")} to deliver a webhook${last === undefined ? "" : ` (${last.error})`}`,
-    "check the address, the body and the signature in the client's function webhook, and which route has webhook: true",
+    adviceOnClient,
   );
 }

@@ -173,10 +173,17 @@ test("two copies at once go through two nodes, and are the same event", async ()
 });
 
 test("a webhook that is refused for the whole bound loses its effect, although the application has no work left", async () => {
-  const { verdict, message, wait } = await perform(onlyFirst("500"));
+  const { verdict, message, wait } = await perform(onlyFirst("500"), "early");
 
   expect([verdict, wait]).toEqual(["lost effect", "stopped"]);
   expect(message).toMatch(/all \d+ attempts failed/);
+});
+
+test("a webhook that fails without any fault may be the client's mistake, so the run is unknown", async () => {
+  const { verdict, message } = await perform(onlyFirst("KeyError('x')"));
+
+  expect(verdict).toBe("unknown");
+  expect(message).toContain("failed even before any fault (KeyError('x'))");
 });
 
 test("an application may refuse each copy of a webhook that it has acknowledged", async () => {
