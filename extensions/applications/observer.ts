@@ -5,6 +5,7 @@ import { awaitLateEffects, hasWaitedInVain } from "./progress/late-effects.js";
 import { awaitLateTicks } from "./progress/late-ticks.js";
 import { boundOf, type FinalReads, type Observer, type RunContext, type RunningWorkload } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
+import { excuseOfDistrust } from "./outside-service/played-hosts.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
 import { matrixIn } from "./cells/events.js";
 import { observeCells } from "./cells/observer.js";
@@ -47,6 +48,9 @@ export function observeApplication(run: RunContext): Observer | null {
     },
     async prolongFinalReads(reads) {
       await awaitLateWork(run, reads, effects);
+      const excuse = excuseOfDistrust(reads.history.others);
+      if (excuse !== null) run.recording.record({ type: "runner", what: "excuse", detail: excuse });
+
       // The cells know where they have hit each id, so nothing is left to infer.
       if (requests === null || matrixIn(reads.history.others) !== undefined) return;
 

@@ -1,7 +1,8 @@
 // An application charges at one played host, and only then mails at another.
 import { expect, test } from "vitest";
 import { serviceCalled } from "../effects/events.js";
-import { hostDialled, hostDistrusted, hostListed, whyDistrusted, whyUnreached } from "./played-hosts.js";
+import { excuseOfDistrust, hostDialled, hostDistrusted, hostListed } from "./played-hosts.js";
+import { whyDistrusted, whyUnreached } from "./played-hosts.js";
 
 const listed = [
   hostListed.of({ host: "api.pay.example", address: "192.0.2.1" }),
@@ -17,6 +18,21 @@ test.each([
   const events = [...listed, ...contacts].map((event) => ({ ...event, time: 0 }));
 
   expect(whyUnreached(events)?.message).toContain(message);
+});
+
+test("a distrust excuses the application, unless a later call refutes it", () => {
+  const call = {
+    ...contact,
+    service: contact.host,
+    method: "POST",
+    path: "/",
+    ids: [],
+    result: "carried-out",
+  } as const;
+  const events = [hostDistrusted.of(contact), serviceCalled.of(call)].map((event, time) => ({ ...event, time }));
+
+  expect(excuseOfDistrust(events.slice(0, 1))).toMatchObject({ cause: "no-observation", covers: "everything" });
+  expect(excuseOfDistrust(events)).toBeNull();
 });
 
 test("only a call of the same caller to the same host refutes a distrust", () => {

@@ -4,7 +4,7 @@
 // that the host has, as a guard against SSRF does, it speaks another protocol, or it does not trust the run's authority.
 import { composeResults, listsOf, resultOf, unknownReason } from "../../../checker/index.js";
 import type { Checker, UnknownReason } from "../../../checker/index.js";
-import { defineEvent, isString, object, type HistoryEvent } from "../../../history/index.js";
+import { defineEvent, isString, object, type Excuse, type HistoryEvent } from "../../../history/index.js";
 import { serviceCalled } from "../effects/events.js";
 
 type HostListed = { readonly host: string; readonly address: string };
@@ -73,6 +73,15 @@ export const whyDistrusted = (events: readonly HistoryEvent[]): UnknownReason | 
   reasonOf(distrustsIn(events)[0]);
 
 /**
+ * A host that a caller distrusts is down for it during the whole run, and no heal ends that. A correct application may wait for it
+ * for ever, so nothing that it then does proves a bug. Returns null if no caller distrusts a host.
+ */
+export function excuseOfDistrust(events: readonly HistoryEvent[]): Excuse | null {
+  const [distrust] = distrustsIn(events);
+  return distrust === undefined ? null : { cause: "no-observation", why: distrust.message, covers: "everything" };
+}
+
+/**
  * Explains a run without any call by its played hosts. Returns null if it has none. The caller that has come furthest says the
  * most, because the other hosts may only be waiting for its step.
  */
@@ -81,7 +90,7 @@ export function whyUnreached(events: readonly HistoryEvent[]): UnknownReason | n
   return reasonOf([...distrustsIn(events), ...emptyContacts, ...silencesIn(events)][0]);
 }
 
-/** Warns of each played host that was not reached. An application may have no use for a host, so that decides no verdict. */
+/** Warns of each played host that was not reached. An application may have no use for a host, so the run can still be valid. */
 export const playedHostsChecker: Checker = {
   name: "played-hosts",
   check(run) {
