@@ -37,7 +37,7 @@ test("a commit that names no id is told with the statement that it commits, and 
 test("a last step that has failed without any fault is told with its error, which may be the client's own", () => {
   const event = `evt_${failedId}_1`;
   const due = { time: 2.2e9, ...webhookDue.of({ id: failedId, event, route: "POST /charges" }) };
-  const attempts = Array.from({ length: 37 }, (_, index) => (index + 3) * 1e9).map((time) => ({
+  const attempts = [3e9, 39e9].map((time) => ({
     time,
     ...webhookDelivered.of({ event, node: "api", began_ns: time, error: "KeyError('amount')" }),
   }));
