@@ -1,7 +1,7 @@
 // A client of one server, with the official library. Registers (register.ts) and watches (watch.ts) use the buckets of
 // the key-value store (groups.ts). Logs (stream.ts) use the streams behind them. The workloads `lifecycle` and `queue`
 // have streams of their own.
-import { jetstream, JetStreamApiCodes, JetStreamApiError, type StreamAPI } from "@nats-io/jetstream";
+import { jetstream, JetStreamApiCodes, type StreamAPI } from "@nats-io/jetstream";
 import { Kvm, type KV } from "@nats-io/kv";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import {
@@ -14,7 +14,7 @@ import {
   type JsonValue,
 } from "../../cluster/index.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
-import { errors } from "./errors.js";
+import { errors, isRefusal } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
 import { bucketFunctions } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
@@ -142,7 +142,7 @@ function keyOf(group: number, bucket: KV, streams: StreamAPI, key: JsonValue): K
         await bucket.put(name, JSON.stringify(value), { previousSeq: revision });
         return true;
       } catch (error) {
-        if (error instanceof JetStreamApiError && wrongRevisionCodes.includes(error.code)) return false;
+        if (isRefusal(error, wrongRevisionCodes)) return false;
         throw error;
       }
     },

@@ -4,6 +4,13 @@ import { knownTimeOut, type KnownError } from "../../cluster/index.js";
 /** The error of an update that a server has refused for its revision, but that may have taken effect (register.ts). */
 export const wrongRevision = "wrong last sequence";
 
+/**
+ * Whether JetStream has refused a request with one of these codes. The library of buckets may bring its own copy of the library of
+ * JetStream, so the class of an error does not tell.
+ */
+export const isRefusal = (error: unknown, codes: readonly number[]): boolean =>
+  error instanceof Error && "code" in error && codes.some((code) => code === error.code);
+
 export const errors: readonly KnownError[] = [
   {
     name: "no responders",

@@ -4,11 +4,12 @@
 // Any read of NATS may be stale, and may even come from a deleted stream of the same name. So a listing first publishes
 // a mark at a subject that nobody has used, and believes only a list of subjects that has this mark.
 import { randomUUID } from "node:crypto";
-import { JetStreamApiCodes, JetStreamApiError } from "@nats-io/jetstream";
+import { JetStreamApiCodes } from "@nats-io/jetstream";
 import type { JetStreamClient, JetStreamManager, StreamUpdateConfig } from "@nats-io/jetstream";
 import { headers, type NatsConnection } from "@nats-io/transport-node";
 import { isOlder, storedValue, type JsonValue } from "../../cluster/index.js";
 import { expiringEntryIn, type FunctionTable } from "../common/lifecycle.js";
+import { isRefusal } from "./errors.js";
 
 /** The object of one key, as one client reaches it. */
 export interface KeySite {
@@ -34,7 +35,7 @@ const replicasIn = (input: JsonValue): number => (input as { readonly replicas: 
 /** Resolves with null if JetStream refuses the request with one of these codes. Such a refusal may be stale. */
 export const unlessRefused = <T>(request: Promise<T>, ...codes: readonly number[]): Promise<T | null> =>
   request.catch((error: unknown) => {
-    if (error instanceof JetStreamApiError && codes.includes(error.code)) return null;
+    if (isRefusal(error, codes)) return null;
     throw error;
   });
 
