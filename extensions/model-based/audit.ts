@@ -2,7 +2,7 @@
 //
 //   1. writes          those that the model asks for, such as a marker by which a replica shows that it has caught up
 //   2. replica reads   wait until the replicas agree. No deposed leader is left then, and the pending writes are settled
-//   3. reads           go through the nodes, and rule out all states but the true one
+//   3. reads           go through each node, and rule out all states but the true one
 //   4. replica reads   judge the replicas that have not yet been seen in exactly that state
 //
 // A replica may lag, so its answers never rule a state out. They are judged last, because damage that the leader shows
@@ -89,23 +89,16 @@ async function sendWrites(object: TrackedObject, period: CalmPeriod): Promise<vo
   }
 }
 
-/**
- * Returns which read has not been judged, or null if all have. Each request goes through each node. But if replica reads show what
- * each node holds, only the first request of each operation does, and the nodes take turns with the others.
- */
+/** Returns which read has not been judged, or null if all have. */
 async function sendReads(object: TrackedObject, period: CalmPeriod): Promise<Gap | null> {
   const { model } = object.site;
   let nodes = period.eachNodeServes ? period.nodes : period.nodes.slice(0, 1);
   let gap: Gap | null = null;
   let hasRead = false;
-  const takeTurns = operationsOfKind(model, "replica-read").length > 0;
-  // Each audit begins elsewhere, so that a request does not always meet the same node.
-  const firstTurn = object.journal.length;
 
   for (const read of operationsOfKind(model, "read")) {
-    for (const [index, request] of auditRequests(object, read).entries()) {
-      const turn = (firstTurn + index) % nodes.length;
-      for (const node of takeTurns && index > 0 ? nodes.slice(turn, turn + 1) : nodes) {
+    for (const request of auditRequests(object, read)) {
+      for (const node of nodes) {
         const ofAny = await untilAnswered(object, request, node, period);
         if (ofAny === null) return gap;
 

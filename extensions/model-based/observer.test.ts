@@ -577,10 +577,8 @@ describe("an audit with nine requests of one read", () => {
     expect(await countsByNode({ ...withoutCopy, list })).toEqual([9, 9, 9]);
   });
 
-  test("otherwise sends the first through each node, and deals the others out", async () => {
-    const counts = await countsByNode({ ...withoutCopy, list, copy });
-
-    expect(counts.toSorted((left, right) => left - right)).toEqual([3, 4, 4]);
+  test("does so beside a replica read too, because a node may serve wrongly what it holds rightly", async () => {
+    expect(await countsByNode({ ...withoutCopy, list, copy })).toEqual([9, 9, 9]);
   });
 });
 
