@@ -47,7 +47,7 @@ export function registerRun(command: Command, session: Session): void {
       "--crash-point-file <file>",
       "Remember in this file at which crash points Minos has killed nodes, so that later runs prefer the untried ones. A crash point is a place where a node changes a file or writes a log line.",
     )
-    // A run in a process of its own learns everything from its arguments. Only a hunt has a use for this one.
+    // A hunt tells its run in --part-of-hunt when the verdict is due, and which violations it knows. Users never give it.
     .addOption(new Option("--part-of-hunt <json>").argParser(partOfHuntFrom).hideHelp())
     .addOption(
       new Option(

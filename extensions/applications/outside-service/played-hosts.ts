@@ -68,7 +68,7 @@ function reasonOf(obstacle: Obstacle | undefined): UnknownReason | null {
   return { ...unknownReason("no-observation", obstacle.message), advice: obstacle.advice };
 }
 
-/** Explains a kind of effect that no id has had by a caller that distrusts a played host. Returns null if none does. */
+/** Names a caller that distrusts a played host, which explains why its effects are missing. Returns null if there is none. */
 export const whyDistrusted = (events: readonly HistoryEvent[]): UnknownReason | null =>
   reasonOf(distrustsIn(events)[0]);
 

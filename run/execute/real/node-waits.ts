@@ -15,8 +15,8 @@ interface Times {
 export type NodeTimes = ReadonlyMap<string, Times>;
 
 const everyMs = 1_000;
-/** A cluster starves if its nodes did so at half of the looks in this many periods. A single start can make one node starve. */
-const periodsOfCluster = 3;
+/** A cluster starves if half of the latest looks, this many at each node, saw a node starve. One look may only have met a start. */
+const recentLooksPerNode = 3;
 /** Only this many threads of a node are looked at, because each costs the read of a file. */
 const maxThreads = 256;
 
@@ -70,7 +70,7 @@ export function recordWaits(
 ): WaitRecorder {
   const latest = new Map<NodeName, NodeTimes>();
   /** For each of the latest looks, whether its node had starved. */
-  const recent = Array.from({ length: periodsOfCluster * nodes.length }, () => false);
+  const recent = Array.from({ length: recentLooksPerNode * nodes.length }, () => false);
   let pollCount = 0;
   let isOver = false;
 
